@@ -12,11 +12,11 @@ enum repeated_edges { REPEATED_UNSTATED, REPEATED_ADD, REPEATED_ONCE };
 struct array_request {
     const char *name;    /* of the file, for messages */
     unsigned subscripts; /* how many the job gives the array; 0: not known */
-    const char *column;  /* the name of the only column to read, or NULL */
     bool is_edge_list;
-    struct table_selector columns[3]; /* of the sources, targets and weights; may be absent */
-    bool has_symmetry;                /* the job states whether the edges are symmetric */
-    bool is_symmetric;                /* it states that they are */
+    /* Of the sources, targets and weights, or else of the only column to read. May be absent. */
+    struct table_selector columns[3];
+    bool has_symmetry; /* the job states whether the edges are symmetric */
+    bool is_symmetric; /* it states that they are */
     enum repeated_edges repeated;
     struct table_options options;
     bool has_first; /* the job states the number of the first node, ... */
@@ -37,6 +37,7 @@ struct array_file {
     struct buf values;       /* doubles: [row][column], or one for each entry of a sparse matrix */
     struct buf subscript[2]; /* doubles: the rows and the columns of those entries */
     struct buf labels[2];    /* of the rows and of the columns, each followed by NUL; or empty */
+    char title[TABLE_NAME];  /* of the column that holds a vector, or "" */
 };
 
 /* `out` must be zeroed; its buffers are returned owned, also after a failure. Errors are those of

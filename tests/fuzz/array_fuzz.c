@@ -72,7 +72,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const struct array_request kinds[] = {
         {.subscripts = 1},
         {.subscripts = 2},
-        {.column = "w"},
+        {.columns = {{.text = "w"}}},
+        {.columns = {{.text = "2"}}},
         {.is_edge_list = true},
         {.is_edge_list = true, .has_symmetry = true, .has_first = true, .first = 1},
         {.is_edge_list = true,

@@ -42,10 +42,12 @@ class DataFormats(House):
             Path(self.path(f"{name}.txt")).write_text("1\n3\n5\n")
         data = {name: {"file": f"{name}.txt", "step": 1} for name in "UV"}
         job = {"equations": "x' = U(t)*V(t)", "data": data, "start": {"x": 0}, "t": 1}
-        file = self.write_job(job | {"output": "x(1)"})
+        Path(self.path("N.csv")).write_text("town,people\nAston,52000\nBrook,18000\n")
+        file = self.write_job(job | {"let": {"N": {"file": "N.csv"}}, "output": "N[0]*x(1)"})
         self.broker()
         for command in "check", "run", "submit":
             said = self.client(command, file, broker=command == "submit")
+            self.assertEqual(said.stderr.count('N: N.csv, 2 numbers, 18000 to 52000 ("people")'), 1)
             for name in "UV":
                 self.assertIn(f"{name}: {name}.txt, 3 rows, t 0 to 2, w 1 to 5", said.stderr)
 

@@ -277,11 +277,11 @@ class Vectors(Case):
         )
         frame["area"] = [1, None, 2, 3]
         for text in frame.to_csv(), "Census\n\n" + frame.to_csv(sep=";", decimal=",", index=False):
-            for column, true in ("w", W), ("w (kg)", W), ("2020", 2 * W):
+            for column, true in ("w", W), ("w (kg)", W), ("W", W), ("2020", 2 * W):
                 self.check({"file": self.write(text), "column": column}, true)
-            self.refuse({"file": self.write(text), "column": "W"}, 'no column named "W"', (4,))
+            self.refuse({"file": self.write(text), "column": "v"}, 'no column "v"', (4,))
             self.refuse({"file": self.write(text), "column": "area"}, "is missing", (4,))
-        self.refuse({"file": self.write("w,w\n1,2\n"), "column": "w"}, "two columns", (1,))
+        self.refuse({"file": self.write("w,w\n1,2\n"), "column": "w"}, '{"position": 2}', (1,))
 
     def test_several_columns_get_a_hint(self):
         for header in "age,population\n", "# age,population\n":

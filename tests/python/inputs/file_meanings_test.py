@@ -420,6 +420,55 @@ class Labels(Case):
         self.check(self.points, "Swept: k m\n# m k\n1 2\n3 4\n", [2, 4])
 
 
+class Vectors(Case):
+    def test_measurements_as_text_are_not_replaced_by_their_times(self) -> None:
+        for form in "{} ± 1.0", "{}+/-1", "{}mV", "{} mV", "{}(3)", "${}", "€{}", "[{}]", "<{}":
+            for header in "t,y\n", "":
+                rows = "".join(f"{t},{form.format(t + 4.1)}\n" for t in (1, 2, 4))
+                hint = self.refuse(self.vector, header + rows).hint
+                times, values = map(int, re.findall(r'"column": (\d)', hint))
+                self.check(self.vector, header + rows, [1, 2, 4], column=times)
+                self.check(self.vector, header + "1,5.1\n2,6\n4,8\n", [5.1, 6, 8], column=values)
+
+    def test_labels_may_begin_with_digits(self) -> None:
+        for labels in (
+            ("0-4", "5-9", "10+"),
+            ("0\N{EN DASH}4", "5 \N{EN DASH} 9", "10 to 14"),
+            ("08:00", "12:00", "18:00"),
+            ("2020-01-01", "2020-01-15", "2020-02-01"),
+            ("1st dose", "2nd dose", "3rd dose"),
+            ("fine", "2 tablets", "fine"),
+        ):
+            self.check(self.vector, "n,label\n5,{}\n10,{}\n20,{}\n".format(*labels), [5, 10, 20])
+        self.check(self.vector, "dose,n\n5 mg,5\n6 mg,10\n7 mg,20\n", [5, 10, 20])
+
+    def test_a_column_by_its_position(self) -> None:
+        for content in (
+            "0,2\n1,4.5\n2,3\n",
+            "0,1\n0.0,2\n1.0,4.5\n2.0,3\n",
+            "# my own t y\n0 2\n1 4.5\n2 3\n",
+            "t;y;note\n0;2;a\n1;4,5;7\n2;3;\nMeasured in May\n",
+            np.array([[0, 2], [1, 4.5], [2, 3]]),
+        ):
+            for column in 2, {"position": 2}:
+                self.check(self.vector, content, [2, 4.5, 3], column=column)
+        self.follow(self.vector, "0,2\n1,4.5\n2,3\n", "column", [2, 4.5, 3])
+        self.check(self.vector, "0,5\n1,6\n2,7\n", [5, 6, 7], column="2")
+        for column in "2", {"name": "2"}, 2020:
+            self.check(
+                self.vector, "id,1,2,2020\na,0,5,5\nb,0,6,6\nc,0,7,7\n", [5, 6, 7], column=column
+            )
+        for column in 0, 3, 1.5, "", {}:
+            self.refuse(self.vector, "0,5\n1,6\n2,7\n", column=column)
+
+    def test_messages_name_what_can_be_changed(self) -> None:
+        error = self.refuse(self.vector, "t,c\n0,BLQ\n1,4.5\n2,3\n3,2\n", column="c")
+        self.assertNotIn("missing", error.hint)
+        self.assertIn("with #", error.hint)
+        self.check(self.vector, "t,c\n# 0,BLQ\n1,4.5\n2,3\n3,2\n", [4.5, 3, 2], column="c")
+        self.assertIn('"20 mg"', self.refuse(self.vector, "id,c\n1,5 mg\n2,9 mg\n3,20 mg\n").text)
+
+
 class Steps(Case):
     def test_parameters_in_a_header_are_no_times(self) -> None:
         for header, keys, first, step in (
@@ -462,6 +511,16 @@ class Edges(Case):
             "u,v,key,weight\n0,1,0,0.25\n0,1,1,0.25\n1,2,0,1.5\n",
         ):
             self.check(self.edges, text, {(0, 1): 0.5, (1, 2): 1.5})
+
+    def test_a_column_without_numbers_is_not_skipped_row_by_row(self) -> None:
+        for text in "A B activates\nB C inhibits\n", "A B type1\nB C type2\n":
+            self.follow(self.edges, text, "columns", {(0, 1): 1, (1, 2): 1})
+        self.assertNotIn("missing", self.refuse(self.edges, "from,to,weight\n,a,1\n,b,2\n").hint)
+        error = self.refuse(self.function, "t,a,b\n0,1,on\n1,2,off\n", columns=["t", "b"])
+        self.assertNotIn("missing", error.hint)
+        text = "t,w\n0,1\n1,about 3\n2,5\n"
+        self.assertIn('"missing"', self.refuse(self.function, text).hint)
+        self.check(self.function, text, [[0, 2], [1, 5]], missing=["about 3"])
 
     def test_repeated_edges(self) -> None:
         text = "From Bus,To Bus,B\n0,1,0.5\n0,1,0.5\n1,2,1.5\n"
