@@ -63,9 +63,9 @@ static int solve_round(struct round *r, enum early_stage stage, struct model_sol
     r->has_postponed = false;
     b->running = (struct running_points){0};
     b->group_ms = b->blocked_ms = 0;
-    return point_subset_solve(&(struct method){.solve = run_solver},
-                              &(struct subset_call){solver, b->table->is_on_grid}, b->table,
-                              is_selected, &progress);
+    struct subset_call call = {solver, b->table->is_on_grid};
+    return point_subset_solve((struct point_solver){run_solver, &call}, b->table, is_selected,
+                              &progress);
 }
 
 int postponement_solve(struct early_batch *batch, struct model_solver *solver,

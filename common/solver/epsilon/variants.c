@@ -91,8 +91,8 @@ int variants_solve(void *workspace, enum variant variant, struct point_table *po
         w->integrator[variant] = integrator->workspace_create(w->shared->shared[variant], w->isa);
     struct point_filter filter;
     point_listener_insert_filter(&filter, points, true);
-    const int status =
-        point_subset_solve(integrator, w->integrator[variant], points, is_selected, &waiting);
+    const struct point_solver solver = {integrator->solve, w->integrator[variant]};
+    const int status = point_subset_solve(solver, points, is_selected, &waiting);
     point_listener_remove_filter(&filter);
     return status;
 }

@@ -388,7 +388,7 @@ static void write_rows(const struct late_values *w, struct point_table *rows)
 static int solve_groups(struct late_values *w, struct point_table *rows,
                         const struct progress *progress)
 {
-    static const struct method no_method = {.solve = leave_unsolved};
+    const struct point_solver no_solver = {.solve = leave_unsolved};
     const struct late_problem *p = w->problem;
     const struct progress waiting = progress_waiting(progress);
     if (w->group_count == 0)
@@ -399,7 +399,7 @@ static int solve_groups(struct late_values *w, struct point_table *rows,
     if (rows == &w->direct.table
             ? derived_solve(&w->direct, progress) != 0
             : w->interpolant != NULL &&
-                  interpolant_solve(w->interpolant, &no_method, NULL, rows, &waiting) != 0)
+                  interpolant_solve(w->interpolant, no_solver, rows, &waiting) != 0)
         return -1;
     for (size_t k = 0; k < w->group_count; k++)
         for (size_t slot = 1; slot < p->slots && w->group[k].first_time + slot <= p->total_times;
@@ -524,8 +524,8 @@ static int solve_reductions(struct late_values *w, const bool *is_open,
     const struct progress waiting = progress_waiting(progress);
     struct point_filter filter;
     point_listener_insert_filter(&filter, w->points, false);
-    const int rc =
-        point_subset_solve(w->early.integrator, w->early_workspace, w->points, is_open, &waiting);
+    const struct point_solver early = {w->early.integrator->solve, w->early_workspace};
+    const int rc = point_subset_solve(early, w->points, is_open, &waiting);
     point_listener_remove_filter(&filter);
     return rc;
 }
@@ -563,12 +563,12 @@ static bool needs_whole_span(const struct late_values *w, size_t point)
            (may_succeed || miss > fmin(JORDAN_ERROR * periods * periods, ERROR_MAX));
 }
 
-static int solve(void *own, const struct method *method, void *workspace,
-                 struct point_table *points, const struct progress *progress)
+static int solve(void *own, struct point_solver next, struct point_table *points,
+                 const struct progress *progress)
 {
     struct late_values *w = own;
     if (point_table_find_track(points) != NULL || points->steps != NULL)
-        return method->solve(workspace, points, progress);
+        return point_solver_run(next, points, progress);
     bool *is_open AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_open);
     struct progress rest = *progress;
     w->points = points;
@@ -591,7 +591,7 @@ static int solve(void *own, const struct method *method, void *workspace,
         if (progress_repeat(&rest, 0))
             return -1;
     }
-    return point_subset_solve(method, workspace, points, is_open, &rest);
+    return point_subset_solve(next, points, is_open, &rest);
 }
 
 /* ---- the problem ---- */

@@ -105,8 +105,8 @@ static int fill_run(struct interpolant *s, const struct run *run, struct point_t
     return 0;
 }
 
-int interpolant_solve(struct interpolant *s, const struct method *method, void *workspace,
-                      struct point_table *points, const struct progress *progress)
+int interpolant_solve(struct interpolant *s, struct point_solver next, struct point_table *points,
+                      const struct progress *progress)
 {
     const struct progress waiting = progress_waiting(progress);
     bool *misses AUTO_FREE = memset(mem_alloc(points->count + 1, 1), true, points->count);
@@ -124,7 +124,7 @@ int interpolant_solve(struct interpolant *s, const struct method *method, void *
         }
     if (rest.done > progress->done && progress_repeat(&rest, 0))
         return -1;
-    return point_subset_solve(method, workspace, points, misses, &rest);
+    return point_subset_solve(next, points, misses, &rest);
 }
 
 double interpolant_forecast_share(const struct model_problem *problem)

@@ -17,9 +17,9 @@ struct interpolant *interpolant_create(const struct model_problem *problem,
                                        struct node_store *store, enum isa isa);
 void interpolant_destroy(struct interpolant *s);
 
-/* Fills in the points of the grid that it can interpolate, and passes the others to the method. */
-int interpolant_solve(struct interpolant *s, const struct method *method, void *workspace,
-                      struct point_table *points, const struct progress *progress);
+/* Fills in the points of the grid that it can interpolate, and passes the others to `next`. */
+int interpolant_solve(struct interpolant *s, struct point_solver next, struct point_table *points,
+                      const struct progress *progress);
 
 /* Plans the plane in the middle of the grid. Returns the expected cost of its points over that of
  * integrating them, which is 1 if none is interpolated. It depends on the problem alone. */

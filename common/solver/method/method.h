@@ -52,6 +52,19 @@ struct method {
     int (*solve)(void *workspace, struct point_table *points, const struct progress *progress);
 };
 
+/* Whatever solves a table of points next: a method with its workspace, or the rest of a route. */
+struct point_solver {
+    int (*solve)(void *state, struct point_table *points, const struct progress *progress);
+    void *state;
+};
+
+/* Returns as the `solve` of a method does. */
+static inline int point_solver_run(struct point_solver solver, struct point_table *points,
+                                   const struct progress *progress)
+{
+    return solver.solve(solver.state, points, progress);
+}
+
 static inline int progress_repeat(void *arg, size_t points_done)
 {
     const struct progress *progress = arg;

@@ -71,8 +71,8 @@ static double *gather_errors(const struct point_table *points, const size_t *pla
     return error;
 }
 
-static int solve_copies(const struct method *method, void *workspace, struct point_table *points,
-                        const size_t *place, size_t count, const struct progress *progress)
+static int solve_copies(struct point_solver solver, struct point_table *points, const size_t *place,
+                        size_t count, const struct progress *progress)
 {
     struct point_table t;
     int *steps AUTO_FREE = mem_alloc(2 * count, sizeof *steps), *steps_max = steps + count;
@@ -92,7 +92,7 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
     struct point_listener listener = {
         .finish = relay_finished, .run = relay_running, .arg = &relay};
     t.listener = points->listener != NULL ? &listener : NULL;
-    const int status = method->solve(workspace, &t, progress);
+    const int status = point_solver_run(solver, &t, progress);
     for (size_t k = 0; k < count; k++)
         copy_results(&t, k, points, place[k]);
     if (t.reason[0] != '\0')
@@ -102,7 +102,7 @@ static int solve_copies(const struct method *method, void *workspace, struct poi
     return status;
 }
 
-int point_subset_solve(const struct method *method, void *workspace, struct point_table *points,
+int point_subset_solve(struct point_solver solver, struct point_table *points,
                        const bool *is_selected, const struct progress *progress)
 {
     size_t *place AUTO_FREE = mem_alloc(points->count + 1, sizeof *place), count = 0;
@@ -111,9 +111,9 @@ int point_subset_solve(const struct method *method, void *workspace, struct poin
             place[count++] = i;
     int status = 0;
     if (count == points->count) /* as for a borrowed series, which cannot be copied */
-        status = method->solve(workspace, points, progress);
+        status = point_solver_run(solver, points, progress);
     else if (count > 0)
-        status = solve_copies(method, workspace, points, place, count, progress);
+        status = solve_copies(solver, points, place, count, progress);
     return status;
 }
 

@@ -8,9 +8,9 @@
 /* Copies the parameters and the results of point i to point k of a table of the same model. */
 void point_subset_copy(const struct point_table *from, size_t i, struct point_table *to, size_t k);
 
-/* Solves the selected points with the method, as its `solve` would. They keep the observables and
+/* Solves the selected points with the solver, and returns as it does. They keep the observables and
  * the flags that earlier methods have set. */
-int point_subset_solve(const struct method *method, void *workspace, struct point_table *points,
+int point_subset_solve(struct point_solver solver, struct point_table *points,
                        const bool *is_selected, const struct progress *progress);
 
 /* Initialises a table with `count` points that are spread over the grid, or with one point if its

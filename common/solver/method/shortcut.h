@@ -18,8 +18,8 @@ struct shortcut {
     /* Borrows a store for the nodes of its interpolation. */
     void *(*workspace_create)(const void *shared, struct node_store *nodes, enum isa isa);
     void (*workspace_destroy)(void *workspace);
-    int (*solve)(void *workspace, const struct method *next, void *next_workspace,
-                 struct point_table *points, const struct progress *progress);
+    int (*solve)(void *workspace, struct point_solver next, struct point_table *points,
+                 const struct progress *progress);
 };
 
 #endif

@@ -64,7 +64,7 @@ static void transfer_point(struct backup *b, struct point_table *t, size_t point
 
 /* Solves the selected points again, and keeps only the results of reliable repetitions. The points
  * count as scattered, so that no result depends on which others are selected. */
-static int solve_again(const struct method *method, void *workspace, struct point_table *points,
+static int solve_again(struct point_solver solver, struct point_table *points,
                        const bool *is_selected, const struct progress *progress)
 {
     struct backup backup = {.action = SAVE};
@@ -78,7 +78,7 @@ static int solve_again(const struct method *method, void *workspace, struct poin
     own.listener = NULL;
     own.is_on_grid = false;
     own.reason[0] = '\0';
-    const int status = point_subset_solve(method, workspace, &own, is_selected, progress);
+    const int status = point_subset_solve(solver, &own, is_selected, progress);
     for (size_t i = 0; i < points->count; i++)
         if (is_selected[i]) {
             const struct atol_record *r = &points->atol[i];
@@ -143,8 +143,8 @@ static bool *select_ruined(struct point_table *points)
 
 /* The table keeps only the reason of its first failure. If that point has been mended, the next
  * failure is solved again for its reason. */
-static int renew_reason(const struct method *method, void *workspace, struct point_table *points,
-                        bool *is_selected, const struct progress *progress)
+static int renew_reason(struct point_solver next, struct point_table *points, bool *is_selected,
+                        const struct progress *progress)
 {
     if (points->reason[0] == '\0' || points->has_failed[points->first_failure])
         return 0;
@@ -154,27 +154,29 @@ static int renew_reason(const struct method *method, void *workspace, struct poi
         return 0;
     memset(is_selected, 0, points->count * sizeof *is_selected);
     is_selected[failure - points->has_failed] = true;
-    return solve_again(method, workspace, points, is_selected, progress);
+    return solve_again(next, points, is_selected, progress);
 }
 
 int atol_repetition_solve(struct atol_repetition *r, const struct model_problem *problem,
-                          const struct method *method, void *workspace, enum isa isa,
-                          struct point_table *points, const struct progress *progress)
+                          struct point_solver next, enum isa isa, struct point_table *points,
+                          const struct progress *progress)
 {
     if (points->count == 0 || points->atol[0].run != ATOL_UNWATCHED || !is_watched(problem))
-        return method->solve(workspace, points, progress);
+        return point_solver_run(next, points, progress);
     for (size_t i = 0; i < points->count; i++)
         points->atol[i] = (struct atol_record){.run = ATOL_FIRST_RUN};
-    int status = method->solve(workspace, points, progress);
+    int status = point_solver_run(next, points, progress);
 
     struct progress solved = *progress;
     solved.done += points->count;
     const struct progress waiting = progress_waiting(&solved);
     bool *is_selected AUTO_FREE = status == 0 ? select_ruined(points) : NULL;
-    if (is_selected != NULL && set_up(r, problem, isa))
-        status = solve_again(problem->planner, r->workspace, points, is_selected, &waiting);
+    if (is_selected != NULL && set_up(r, problem, isa)) {
+        const struct point_solver without_atol = {problem->planner->solve, r->workspace};
+        status = solve_again(without_atol, points, is_selected, &waiting);
+    }
     memset(points->atol, 0, points->count * sizeof *points->atol);
     if (is_selected != NULL && status == 0)
-        status = renew_reason(method, workspace, points, is_selected, &waiting);
+        status = renew_reason(next, points, is_selected, &waiting);
     return status;
 }

@@ -16,10 +16,10 @@ struct atol_repetition {
 
 void atol_repetition_fini(struct atol_repetition *r, const struct model_problem *problem);
 
-/* Solves the points with `method`, which has the methods of the problem, and then repeats the
+/* Solves the points with `next`, which has the methods of the problem, and then repeats the
  * ruined ones. Returns as the `solve` of a method does. */
 int atol_repetition_solve(struct atol_repetition *r, const struct model_problem *problem,
-                          const struct method *method, void *workspace, enum isa isa,
-                          struct point_table *points, const struct progress *progress);
+                          struct point_solver next, enum isa isa, struct point_table *points,
+                          const struct progress *progress);
 
 #endif

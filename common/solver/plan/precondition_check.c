@@ -67,14 +67,14 @@ static int fail_endless_waits(struct start_probe *probe, struct point_table *poi
 }
 
 int precondition_check_solve(const struct precondition_check *c, struct start_probe *probe,
-                             const struct method *method, void *workspace,
-                             struct point_table *points, const struct progress *progress)
+                             struct point_solver next, struct point_table *points,
+                             const struct progress *progress)
 {
     if (c->model == NULL && probe == NULL)
-        return method->solve(workspace, points, progress);
+        return point_solver_run(next, points, progress);
     bool *is_valid AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_valid);
     fail_violations(c, points, is_valid);
     if (probe != NULL && fail_endless_waits(probe, points, is_valid, progress) != 0)
         return -1;
-    return point_subset_solve(method, workspace, points, is_valid, progress);
+    return point_subset_solve(next, points, is_valid, progress);
 }

@@ -15,9 +15,9 @@ void precondition_check_init(struct precondition_check *c, const struct model_pr
 void precondition_check_fini(struct precondition_check *c);
 
 /* Fails these points, and those that the probe rejects, which may be NULL. Solves the others with
- * the method, as its `solve` would. */
+ * `next`, and returns as it does. */
 int precondition_check_solve(const struct precondition_check *c, struct start_probe *probe,
-                             const struct method *method, void *workspace,
-                             struct point_table *points, const struct progress *progress);
+                             struct point_solver next, struct point_table *points,
+                             const struct progress *progress);
 
 #endif

@@ -54,7 +54,7 @@ static void give_up_errors(struct point_table *t, size_t point)
     }
 }
 
-int underflow_probe_points(const struct method *method, void *workspace, struct point_table *points,
+int underflow_probe_points(struct point_solver solver, struct point_table *points,
                            const struct progress *progress)
 {
     const size_t states = points->model->state_count;
@@ -78,7 +78,7 @@ int underflow_probe_points(const struct method *method, void *workspace, struct 
     struct progress solved = *progress;
     solved.done += points->count;
     const struct progress waiting = progress_waiting(&solved);
-    const int status = method->solve(workspace, &probes, &waiting);
+    const int status = point_solver_run(solver, &probes, &waiting);
     for (size_t k = 0; k < count; k++)
         if (probes.underflow[k].has_regrown)
             give_up_errors(points, place[k]);

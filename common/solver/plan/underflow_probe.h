@@ -7,8 +7,8 @@
  * results of a probe are discarded. If its state grows back, the point becomes limited, and all
  * its errors infinite.
  *
- * The method must be the one that has just solved the table. Returns -1 if it was cancelled. */
-int underflow_probe_points(const struct method *method, void *workspace, struct point_table *points,
+ * The solver must be the one that has just solved the table. Returns -1 if it was cancelled. */
+int underflow_probe_points(struct point_solver solver, struct point_table *points,
                            const struct progress *progress);
 
 #endif

@@ -6,6 +6,6 @@
 /* The Taylor series method for any model: n states, all parameters per lane, discontinuities,
  * events and dense output. It computes every observable of the trajectory. */
 
-extern const struct method system_method;
+extern const struct method taylor_method;
 
 #endif

@@ -35,12 +35,12 @@ static inline void integrate(const struct model *m, struct point_table *table)
     const struct model_axis axis[] = {{table->parameter[0], 1}, {table->parameter[1], 1}};
     void *shared = NULL;
     struct err err;
-    if (system_method.setup(&(struct model_problem){m, .axis = axis}, &shared, &err))
+    if (taylor_method.setup(&(struct model_problem){m, .axis = axis}, &shared, &err))
         fail_msg("%s", err.text);
-    void *workspace = system_method.workspace_create(shared, isa_default());
-    assert_int_equal(system_method.solve(workspace, table, &(struct progress){0}), 0);
-    system_method.workspace_destroy(workspace);
-    system_method.destroy(shared);
+    void *workspace = taylor_method.workspace_create(shared, isa_default());
+    assert_int_equal(taylor_method.solve(workspace, table, &(struct progress){0}), 0);
+    taylor_method.workspace_destroy(workspace);
+    taylor_method.destroy(shared);
 }
 
 /* The first output. */

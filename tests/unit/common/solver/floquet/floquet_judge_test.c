@@ -71,7 +71,7 @@ static void begin_trial(struct trial *t, enum random_family family, uint64_t see
             t->values[j][i] = end[0] + (end[1] - end[0]) * (double)i / (SIDE - 1);
         t->axis[j] = (struct model_axis){t->values[j], SIDE};
     }
-    t->problem = (struct model_problem){t->model, t->axis, .integrator = &system_method};
+    t->problem = (struct model_problem){t->model, t->axis, .integrator = &taylor_method};
     if (floquet_method.setup(&t->problem, &t->shared, &err) != 0)
         fail_msg("family %d, seed %llu: %s", family, (unsigned long long)seed, err.text);
 }

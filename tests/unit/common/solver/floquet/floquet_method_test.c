@@ -32,7 +32,7 @@ static void check(const char *line, double truth)
     void *shared = NULL;
     const struct model_axis axis[] = {{value, SIDE}, {value, SIDE}};
     if (rig_build(line, &m, &err) != 0 ||
-        floquet_method.setup(&(struct model_problem){m, axis, .integrator = &system_method},
+        floquet_method.setup(&(struct model_problem){m, axis, .integrator = &taylor_method},
                              &shared, &err) != 0)
         fail_msg("%s: %s", line, err.text);
     struct point_table t;

@@ -45,18 +45,18 @@ static struct solution solve_points(const char *system, const double *a, size_t 
 {
     struct solution s = {.model = build_model(system)};
     const struct model_axis axis[] = {{a, count}, {a, count}};
-    const struct model_problem problem = {s.model, axis, .integrator = &system_method};
+    const struct model_problem problem = {s.model, axis, .integrator = &taylor_method};
     void *shared;
-    assert_int_equal(system_method.setup(&problem, &shared, NULL), 0);
-    void *workspace = system_method.workspace_create(shared, isa);
+    assert_int_equal(taylor_method.setup(&problem, &shared, NULL), 0);
+    void *workspace = taylor_method.workspace_create(shared, isa);
     point_table_init(&s.points, s.model, count);
     point_table_reset(&s.points, count);
     s.points.is_alone = is_alone;
     for (size_t i = 0; i < s.model->parameter_count; i++)
         memcpy(s.points.parameter[i], a, count * sizeof *a);
-    assert_int_equal(system_method.solve(workspace, &s.points, &(struct progress){0}), 0);
-    system_method.workspace_destroy(workspace);
-    system_method.destroy(shared);
+    assert_int_equal(taylor_method.solve(workspace, &s.points, &(struct progress){0}), 0);
+    taylor_method.workspace_destroy(workspace);
+    taylor_method.destroy(shared);
     const struct expr_node *output = &s.model->graph.node[s.model->output[0].node];
     assert_int_equal(output->op, NODE_OBSERVABLE);
     s.value = s.points.observed[output->index].value;
