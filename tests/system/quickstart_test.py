@@ -36,7 +36,7 @@ class Quickstart(unittest.TestCase):
     def setUp(self):
         self.tree = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hs quickstart é")))
         (self.tree / "CMakeLists.txt").write_text(PROJECT)
-        for folder in "deploy", "build/release/bin", "build/release/python/hillsweep", "build/quickstart":
+        for folder in "deploy", "build/release/bin", "build/release/python/hillsweep", "build/example":
             (self.tree / folder).mkdir(parents=True)
         for name in "deploy/quickstart", "deploy/compile", "deploy/tools.sh", "CMakePresets.json":
             shutil.copy(ROOT / name, self.tree / name)
