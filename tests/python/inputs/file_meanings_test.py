@@ -461,6 +461,13 @@ class Vectors(Case):
         for column in 0, 3, 1.5, "", {}:
             self.refuse(self.vector, "0,5\n1,6\n2,7\n", column=column)
 
+    def test_a_first_line_of_years_may_be_a_header(self) -> None:
+        self.follow(
+            self.vector, "town,2020,2021\nA,1,4\nB,2,5\nC,3,6\n", "column", [1, 2, 3], column=2
+        )
+        for content in "A,2020\nB,2\nC,3\n", "town,n\nA,2020\nB,2\nC,3\n":
+            self.check(self.vector, content, [2020, 2, 3], column=2)
+
     def test_messages_name_what_can_be_changed(self) -> None:
         error = self.refuse(self.vector, "t,c\n0,BLQ\n1,4.5\n2,3\n3,2\n", column="c")
         self.assertNotIn("missing", error.hint)
