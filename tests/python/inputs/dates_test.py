@@ -175,6 +175,13 @@ class Frames(Case):
         ):
             self.check([0, 4, 8], W={"table": frame})
 
+    def test_the_hint_joins_the_columns_of_a_date(self):
+        frame = pd.DataFrame({"year": 2024, "month": [1, 2, 2], "day": [31, 1, 3], "w": [5, 6, 7]})
+        with self.assertRaises(hs.JobError) as caught:
+            self.solve(W=frame)
+        pair = eval(caught.exception.hint.partition("such as ")[2], {"df": frame, "pandas": pd})
+        self.check([0, 1, 3], W={"table": pair, "time_unit": "day"})
+
     def test_one_column(self):
         frame = self.COUNTS.set_index("cases")
         self.check([0, 4, 8], W={"table": frame})

@@ -99,6 +99,10 @@ def _split_frame(path: str, frame: Any) -> tuple[Any, Any]:
         raise job_error(path, text, f"pass a pair: ({index}, df[{names[0]!r}]), or {pair}")
     if len(names) > 2:
         text = f"a table must have two columns, times and values, but has {len(names)}"
+        parts = [x for x in names if _TIME_NAME.match(str(x))]
+        if 1 < len(parts) < len(names):
+            values = next(x for x in names if x not in parts)
+            pair = f"(pandas.to_datetime(df[{parts!r}]), df[{values!r}])"
         raise job_error(path, text, f"pass the times and the values as a pair, such as {pair}")
     first, second = columns
     has_dates_second = dates.resembles_times(second) and not _TIME_NAME.match(str(names[0]))
