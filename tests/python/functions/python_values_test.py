@@ -259,6 +259,13 @@ class Rounding(Case):
             chart = hs.solve(lambda t, y, k: np.where(~(k > 1), 1, 2 * ~(t > 0.5)), k=k, **job)
             assert_covers(chart, 1, 1e-12)
 
+    def test_the_time_is_a_float_however_it_is_given(self):
+        job = {"start": {"x": 0}, "output": "x(end)"}
+        for times in 4, np.float64(4), [0, 2, 4], np.linspace(0, 4, 5):
+            for k in [1.0, 2.0], np.array([1.0, 2.0]):
+                chart = hs.solve(lambda y, t, k: k * ((t > 1) + (t > 2)), t=times, k=k, **job)
+                assert_covers(chart, [5, 10], 1e-9)
+
     def test_a_variable_rests_on_a_tie(self):
         def rates(t, y):
             return [round(y[1]), 0]

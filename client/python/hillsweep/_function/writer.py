@@ -91,7 +91,7 @@ class FunctionWriter(Writer):
         self.constants: dict[str, Any] = {}  # the arguments that are no parameters
         self.arrays: dict[str, Any] = {}  # those of let, as they were given
         self.has_index_j = False
-        self.numpy_names: set[str] = set()  # the parameters that were given with NumPy's types
+        self.numpy_names: set[str] = set()  # the values that were given with NumPy's types
         self._keywords: list[str] = []  # see Context
         self._unbound: dict[str, Any] = {}  # defaults that stay, although the job uses their names
 
