@@ -219,9 +219,11 @@ class OneValue(Case):
             final, peak, own_final, own_peak = re.findall(r'"(\w+\(\w+\))"', hint)
             self.check(curves[:, -1], output=final, **job)
             self.check(1 / W, output=peak, **job)
-            self.assertIn('let={"E": f}', hint)
-            self.check(2 * curves[:, -1], let={"E": lambda x: 2 * x}, output=own_final, **job)
-            self.check(2 / W, let={"E": lambda x: 2 * x}, output=own_peak, **job)
+            self.assertIn('let={"E": lambda t, y: y[0]**2}', hint)
+            for equations in TEXT, spring:
+                own = job | {"equations": equations, "let": {"E": lambda t, y: y[0] ** 2}}
+                self.check(curves[:, -1] ** 2, output=own_final, **own)
+                self.check(1 / K, output=own_peak, **own)
             self.assertTrue(hint.endswith(last))
         self.check(curves, output=lambda t, y: y[0], **job)
         self.check(curves, output=lambda x: x, **job)

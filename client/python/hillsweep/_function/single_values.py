@@ -33,7 +33,8 @@ def advise(name: str) -> str:
     final = "end" if name == "t" else f"{name}(end)"
     return (
         f'write the output as text, such as "{final}" for the final value or "max({name})" for the '
-        'peak; for those of a function f, pass let={"E": f}, and write "E(end)" or "max(E)"'
+        "peak; for those of a quantity that you compute from the values at one time, define it as "
+        'in let={"E": lambda t, y: y[0]**2}, and write "E(end)" or "max(E)"'
     )
 
 
