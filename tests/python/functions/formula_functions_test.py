@@ -210,6 +210,13 @@ class OneValue(Case):
         self.refuse_output(lambda x: take_last(x) / 2)
         self.refuse_output(lambda t, y: y[0][-1])
 
+    def test_the_state_is_not_the_table_of_odeint(self):
+        for equations in TEXT, spring:
+            self.refuse_output(lambda y: y[-1, 0], equations)
+            self.refuse_output(lambda t, y, k: k * y[:, 0].max(), equations)
+        for function in lambda y: y[2], lambda y: y[0] * K[0, 1]:  # other faults keep their errors
+            self.assertRaises(IndexError, hs.solve, spring, output=function, **SPRING)
+
     def test_the_hints_work(self):
         times = np.array([0, 1, 2])
         job = {"equations": TEXT, "start": {"x": 0, "v": 1}, "t": times}

@@ -235,6 +235,10 @@ class FormulaFunction(Function):
             if self.kind is Kind.OUTPUT and not self.names and has_symbols(y):
                 single_values.check_error(error, y[next(iter(self._variables.values()), 0)])
             raise
+        except IndexError as error:
+            if self.kind is Kind.OUTPUT:
+                single_values.check_indices(error)
+            raise
         if result is None and has_symbols(t):
             raise UnboundLocalError("the function returns None")
         return [math.nan] if result is None else self._take_result(result)

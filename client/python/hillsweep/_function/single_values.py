@@ -5,12 +5,13 @@ would be 0 and x/x.max() would be 1.
 """
 
 import re
+import traceback
 from typing import Any, NoReturn
 
 import numpy as np
 
 from hillsweep._trace import graph
-from hillsweep._trace.symbol import Symbol, find_symbols
+from hillsweep._trace.symbol import Symbol, SymbolArray, find_symbols
 
 # The functions and methods that combine the elements of their first argument. Those of NumPy also
 # have a form that begins with "nan". The first two are the methods of a ufunc.
@@ -58,6 +59,15 @@ def check_call(is_state_one_value: bool, name: str, x: Any) -> None:
     for symbol in find_symbols(x):
         if symbol.node.depends & (graph.STATE | graph.TIME):
             _refuse(symbol, "; for the value at each time, remove the reduction")
+
+
+def check_indices(error: IndexError) -> None:
+    """Refuses a function that has given the state an axis of time, as in y[:, 0]."""
+    *_, (frame, _) = traceback.walk_tb(error.__traceback__)
+    if frame.f_code is SymbolArray.__getitem__.__code__ and "too many indices" in str(error):
+        for symbol in find_symbols(frame.f_locals["self"]):
+            if symbol.node.depends & graph.STATE:
+                _refuse(symbol, "; the state has no axis of time")
 
 
 def check_error(error: TypeError, variables: Any) -> None:
