@@ -104,6 +104,14 @@ class Arguments(Case):
         self.check(5, let={"E": lambda t, y: np.linalg.norm(y)}, output="E(0)", start=start)
         self.check(3, let={"E": lambda t, y: np.linalg.norm(y[0])}, output="E(0)", start=start)
 
+    def test_the_hint_replaces_all_variables_at_once(self):
+        error = self.refuse("output.E", output={"E": lambda x, v, k: v**2 + k * x**2})
+        hint = "take the whole state y instead of x, v, and write y[0] for x, y[1] for v"
+        self.assertEqual(error.hint, hint)
+        self.check(K[:, None], output=lambda y, k: y[1] ** 2 + k * y[0] ** 2, t=[0, 1, 2])
+        error = self.refuse("output.E", output={"E": lambda y, v: v * y[0]})
+        self.assertEqual(error.hint, "take the whole state y instead of v, and write y[1] for v")
+
     def test_equations_as_text(self):
         self.check_energy(energy, equations=TEXT)
         self.check_energy(lambda x, v, k: v**2 + k * x**2, equations=TEXT)

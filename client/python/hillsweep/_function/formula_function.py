@@ -115,9 +115,21 @@ class FormulaFunction(Function):
         elif len(places) < len(scope.variables):
             state = scope.signature.names[scope.signature.is_time_first]
             fault = f"the argument {name} may be the whole state or the variable {name}"
-            hint = f"name it {state}; the variable {scope.variables[places[0]]} is then "
-            raise job_error(self.path, fault, f"{hint}{state}[{places[0]}]")
+            raise job_error(self.path, fault, self._advise_on_state(state, scope.variables))
         return scope.signature is None
+
+    def _advise_on_state(self, state: str, variables: Sequence[str]) -> str:
+        """How to replace all arguments that have the names of variables."""
+        arrays = [x.partition("[")[0] for x in variables]
+        names = [x for x in self._sources if x in arrays]
+        places = [
+            arrays.index(x)
+            for x in names
+            if x not in variables or not bytecode.is_indexed(self._function, x)
+        ]
+        others = ", ".join(x for x in names if x != state)
+        elements = ", ".join(f"{state}[{k}] for {variables[k]}" for k in places)
+        return f"take the whole state {state} instead of {others}, and write {elements}"
 
     def _match_pair(self, positional: list[str], scope: Scope) -> None:
         """Finds the time and the state among the first two arguments, whatever their names."""
