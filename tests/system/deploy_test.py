@@ -44,7 +44,7 @@ class Deploy(House):
         for line in re.findall(r"^COPY (?!--from)(.+)$", text, re.M):
             for source in line.split()[:-1]:
                 self.assertTrue(os.path.exists(os.path.join(ROOT, source)), line)
-        for name in re.findall(r"deploy/[\w/-]+", text):
+        for name in re.findall(r"deploy/[\w/.-]+", text):
             self.assertTrue(os.path.exists(os.path.join(ROOT, name)), name)
 
     def test_packages_are_not_built_without_dependencies(self):
