@@ -4,6 +4,7 @@
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -157,6 +158,7 @@ class Lint(unittest.TestCase):
 
     def test_missing_linter_fails(self):
         self.write("good.sh", "#!/bin/sh\ntrue\n")
+        (self.tree / "python3").symlink_to(sys.executable)
         self.assertIn("not installed: shellcheck", self.lint(status=1, PATH=str(self.tree)))
 
     def test_moved_file_stays_exempt(self):
