@@ -229,7 +229,7 @@ class Starting(Run):
         self.env.update(LD_PRELOAD=self.preloadable(str(FAULTS)), HILLSWEEP_FAULT="write:0",
                         HILLSWEEP_FAULT_IN="hillsweep-broker", HILLSWEEP_DISK_FLAG=self.path("flag"))
         self.write_job(ENDLESS)
-        call = self.start("python", "-c", "import hillsweep as hs; from hillsweep import _machines as m; make = m._make_command; "
+        call = self.start("python", "-c", "import hillsweep as hs; from hillsweep._remote import machines as m; make = m._make_command; "
                           "m._make_command = lambda *x: [*make(*x), '--full', '--limit=1%']; hs.solve('job.json', folder='job')")
         until(lambda: self.read_record().get("endpoint"), "the broker has the job")
         self.write_job("ENOSPC", "flag")
