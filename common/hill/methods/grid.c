@@ -59,9 +59,9 @@ int hill_solve_block(struct hill_workspace *w, const struct block *b)
     w->progress->done = 0;
     for (size_t q = b->q0; q < b->q1; q++) {
         prepare_row(w, q, b->q0, b->q1);
-        for (size_t a = b->a0; a < b->a1; a += STRIP) {
+        for (size_t a = b->a0; a < b->a1; a += w->strip_points) {
             hill_load_row(w, w->ivp->q_parameter.axis[q], w->ivp->a_parameter.axis + a,
-                          hill_fit_strip(b->a1 - a));
+                          hill_fit_strip(w, b->a1 - a));
             if (solve_strip(w, b, q - b->q0, a - b->a0) != 0)
                 return -1;
         }

@@ -10,8 +10,8 @@ static void allocate_results(struct hill_workspace *w)
     w->retry_field = mem_alloc(o->count + 1, sizeof *w->retry_field);
     w->retry_error = mem_alloc(o->count + 1, sizeof *w->retry_error);
     for (size_t k = 0; k < o->count; k++) {
-        w->retry_field[k] = mem_alloc(STRIP * o->output[k].values, sizeof(double));
-        w->retry_error[k] = mem_alloc(STRIP * o->output[k].values, sizeof(float));
+        w->retry_field[k] = mem_alloc(w->strip_points * o->output[k].values, sizeof(double));
+        w->retry_error[k] = mem_alloc(w->strip_points * o->output[k].values, sizeof(float));
     }
 }
 
@@ -77,8 +77,8 @@ int hill_solve_retries(struct hill_workspace *w, const struct block *b)
         size_t first = list->row_start[row], end = list->row_start[row + 1];
         if (row >= prepared && first < end)
             prepared = prepare_rows(w, b, row);
-        for (size_t i = first; i < end; i += STRIP)
-            if (solve_strip(w, b, list->sorted + i, hill_fit_strip(end - i)) != 0)
+        for (size_t i = first; i < end; i += w->strip_points)
+            if (solve_strip(w, b, list->sorted + i, hill_fit_strip(w, end - i)) != 0)
                 return -1;
     }
     return 0;

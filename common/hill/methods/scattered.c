@@ -19,7 +19,7 @@ int hill_solve_scattered(struct hill_workspace *w, const struct batch *batch)
     struct progress *progress = w->progress;
     w->may_have_gaps = q->of != NULL || w->ivp->a_parameter.of != NULL;
     while (progress->done < batch->count) {
-        const size_t first = progress->done, count = hill_fit_strip(batch->count - first);
+        const size_t first = progress->done, count = hill_fit_strip(w, batch->count - first);
         memcpy(w->gathered_a, batch->a + first, count * sizeof *batch->a);
         hill_load_points(w, batch->q + first, w->gathered_a, count);
         if (solve_strip(w, parameter_take(q, w->q, count, w->coefficient[0])) != 0)

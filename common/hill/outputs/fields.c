@@ -91,7 +91,7 @@ static void run_evaluator(struct fields *f, const struct column *c, const struct
                                         .parameter = axes,
                                         .observable = f->observable};
     for (size_t i = 0; i < o->quantity_count; i++) {
-        const size_t at = column_quantities(f, c)[i] * STRIP;
+        const size_t at = column_quantities(f, c)[i] * p->stride;
         f->observable[o->observable[i]] = (struct variable_values){p->value + at, p->error + at, 1};
     }
     evaluator_run(o->evaluator, &in, p->count, &c->field, &error);
@@ -115,7 +115,7 @@ static int evaluate(struct fields *f, const struct column *c, const struct point
     double error[STRIP];
     const struct shift *shift = &o->shift;
     if (shift->sign != 0) { /* like 1 + z(T), which most are */
-        size_t quantity = column_quantities(f, c)[0], at = quantity * STRIP;
+        size_t quantity = column_quantities(f, c)[0], at = quantity * points->stride;
         if (f->outputs->quantity[quantity].kind != QUANTITY_VALUE)
             mark_unbounded(points, points->error + at, status);
         return f->kernel->deliver(points->value + at, points->error + at, shift->sign,
@@ -148,7 +148,7 @@ static int is_absent(const struct fields *f, const struct points *p, const struc
     for (size_t j = 0; j < f->outputs->output[c->output].quantity_count; j++) {
         size_t q = column_quantities(f, c)[j];
         if (f->outputs->quantity[q].kind == QUANTITY_REDUCED &&
-            isnan(p->value[q * STRIP + i]) && p->error[q * STRIP + i] == 0)
+            isnan(p->value[q * p->stride + i]) && p->error[q * p->stride + i] == 0)
             return 1;
     }
     return 0;
@@ -196,11 +196,34 @@ static void check(struct fields *f, const struct column *c, const struct points 
     }
 }
 
+/* Stores a series such as 1 + z directly. Returns false if put_series must look at its numbers. */
+static bool put_shifted_series(const struct fields *f, size_t k, const struct points *p,
+                               const struct target *to)
+{
+    const struct output *o = &f->outputs->output[k];
+    if (o->shift.sign == 0 || o->values < TOGETHER)
+        return false;
+    const struct series_delivery delivery = {.points = p->count,
+                                             .times = o->values,
+                                             .value = p->value,
+                                             .error = p->error,
+                                             .stride = p->stride,
+                                             .quantity = o->quantity,
+                                             .sign = o->shift.sign,
+                                             .constant = o->shift.constant,
+                                             .place = f->place,
+                                             .field = to->fields[k],
+                                             .errors = to->errors != NULL ? to->errors[k] : NULL};
+    return f->kernel->deliver_series(&delivery);
+}
+
 /* Columns of a series become stretches of its points. */
 static void put_series(struct fields *f, size_t k, const struct points *p, int starts_finite,
                        const struct target *to, uint8_t *status)
 {
     size_t values = f->outputs->output[k].values;
+    if (starts_finite && put_shifted_series(f, k, p, to))
+        return;
     for (size_t first = 0; first < values; first += TOGETHER) {
         size_t n = values - first < TOGETHER ? values - first : TOGETHER;
         for (size_t j = 0; j < n; j++) {

@@ -19,7 +19,8 @@ struct points {
     const double *q, *a;
     const double *start[2];           /* z, z' at the first time */
     int starts_finite;                /* known to be */
-    const double *value, *error;      /* [quantity][STRIP] */
+    const double *value, *error;      /* [quantity][stride] */
+    size_t stride;
     const unsigned char *limited;     /* rounding decides */
     const unsigned char *later;       /* points that will be stored again; NULL: none */
     const char (*fault)[FAULT_BYTES]; /* why a point could not be solved, or ""; NULL: all were */

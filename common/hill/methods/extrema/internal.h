@@ -92,8 +92,8 @@ static inline double error_at(const struct turns_work *w, size_t interval, size_
 static inline void put_answer(struct strip *strip, const struct wish *wish, size_t point,
                               double value, double error)
 {
-    strip->value[wish->quantity * STRIP + point] = value;
-    strip->error[wish->quantity * STRIP + point] = error;
+    strip->value[wish->quantity * strip->stride + point] = value;
+    strip->error[wish->quantity * strip->stride + point] = error;
 }
 
 /* ---- places.c ---- */

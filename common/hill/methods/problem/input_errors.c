@@ -78,16 +78,16 @@ struct inputs {
 
 static double *errors_of(const struct strip *strip, size_t quantity)
 {
-    return strip->error + quantity * STRIP;
+    return strip->error + quantity * strip->stride;
 }
 
 /* A bound of |quantity| at point i. For a logarithm it is relative to the solution `of`. */
 static double find_size(const struct strip *strip, size_t quantity, size_t of, bool is_log,
                         size_t i)
 {
-    const double value = strip->value[quantity * STRIP + i];
+    const double value = strip->value[quantity * strip->stride + i];
     if (is_log)
-        return exp(value - strip->value[of * STRIP + i]);
+        return exp(value - strip->value[of * strip->stride + i]);
     return fabs(value) + errors_of(strip, quantity)[i];
 }
 
@@ -111,7 +111,7 @@ static double propagate_inputs(const struct inputs *in, size_t quantity, size_t 
 /* What the tolerance is relative to, as far as one quantity shows it. */
 static double find_scale(const struct inputs *in, size_t quantity, int row, size_t i)
 {
-    return (row == 0 ? 1 : in->omega[i]) + fabs(in->strip->value[quantity * STRIP + i]);
+    return (row == 0 ? 1 : in->omega[i]) + fabs(in->strip->value[quantity * in->strip->stride + i]);
 }
 
 static void add_rounding(const struct inputs *in, size_t quantity)

@@ -25,6 +25,12 @@
 #define NEGLIGIBLE  1e-18 /* what a single step may drop */
 #define UNEVEN      250.0 /* h^2 max |K| beyond which SERIES_DEGREE_MAX terms are not enough */
 
+/* Curves of a higher degree allow 4 or 8 points if they stay bounded up to so many half steps from
+ * the step, in the complex plane. They may grow by SMOOTH_GROWTH there. */
+static constexpr double SMOOTH_RADIUS_4 = 80;
+static constexpr double SMOOTH_RADIUS_8 = 10;
+static constexpr double SMOOTH_GROWTH = 4;
+
 /* Polynomials on their way to a part: of an entry, [j][i], T_i(x) y^j. */
 typedef double entry_terms[SERIES_SIDE][SERIES_SIDE];
 
@@ -39,21 +45,28 @@ struct filler {
      */
     struct {
         struct series *series;
+        struct series *product; /* with all entries before it, for samples */
         double t0, t1;
         int level; /* 2^level steps */
     } stack[STACK];
     int depth;
+    int folded; /* the number of entries whose products are valid */
     double terms;                /* 1, and the other terms of all steps of the part at hand */
     entry_terms chebyshev[4];
 };
 
-/* The entry that is to come next; few jobs need many. */
-static struct series *scratch(struct filler *s)
+/* Series are allocated on demand, since few jobs need many. */
+static struct series *reserve_series(struct series **at)
 {
-    struct series **at = &s->stack[s->depth].series;
     if (*at == NULL)
         *at = mem_resize(NULL, 1, sizeof **at); /* not cleared: it is large, and mostly unused */
     return *at;
+}
+
+/* The entry that is to come next. */
+static struct series *scratch(struct filler *s)
+{
+    return reserve_series(&s->stack[s->depth].series);
 }
 
 /* A majorant by the integral of |K|, where a narrow peak of w makes the largest value say nothing:
@@ -139,6 +152,7 @@ static void merge(struct filler *s, int n)
     s->stack[top - 1].t1 = t1;
     s->stack[top - 1].level++;
     s->depth--;
+    s->folded = s->folded < top - 1 ? s->folded : top - 1;
 }
 
 /* The step just taken, into stack[depth], becomes an entry. */
@@ -177,10 +191,36 @@ static double bend(const struct filler *s, double t, double h)
     return h * h * (fabs(p->q0) + s->frame->q_radius) * sum;
 }
 
+/* Whether the curves grow little in the complex plane, up to `radius` half steps from the step
+ * [t, end]. The error of n Gauss points then falls as (2 radius)^(-2n) (Trefethen, Approximation
+ * Theory and Approximation Practice, chapter 19). */
+static bool is_smooth(const struct drive *d, double t, double end, double radius)
+{
+    const struct curve *const curves[] = {&d->w, &d->u, &d->v, &d->damping};
+    for (size_t i = 0; i < sizeof curves / sizeof(struct curve *); i++) {
+        if (curves[i]->count == 0)
+            continue;
+        const struct segment *at = &curves[i]->segments[curve_find(curves[i], t, 0)];
+        const double beyond = 1 + radius * (end - t) / (at->t1 - at->t0);
+        double size[GAUSS_MAX], sum = 0;
+        for (uint32_t k = 0; k < at->n; k++)
+            sum += size[k] = fabs(curves[i]->coef[at->at + k]);
+        if (!(legendre_eval(size, (int)at->n, beyond) <= SMOOTH_GROWTH * sum))
+            return false;
+    }
+    return true;
+}
+
 /* The cheapest rule that is exact to rounding over [t, end]. */
 static const struct gauss *rule_for(const struct filler *s, uint32_t terms, double reach, double t,
                                     double end)
 {
+    if (terms > 4 && s->parts->sample_target > 0) { /* samples cut segments into slivers */
+        if (reach <= STEP_REACH_4 && is_smooth(s->frame->drive, t, end, SMOOTH_RADIUS_4))
+            return &s->gauss4;
+        if (reach <= STEP_REACH_8 && is_smooth(s->frame->drive, t, end, SMOOTH_RADIUS_8))
+            return &s->gauss8;
+    }
     double bent = terms <= 4 ? bend(s, t + (end - t) / 2, end - t) : 0;
     if (terms <= 4 && reach <= STEP_REACH_4 && bent <= STEP_BEND_4)
         return &s->gauss4;
@@ -221,6 +261,21 @@ static int push_steps(struct filler *s, double t0, double t1, int n)
         t = end;
     }
     return 0;
+}
+
+static const struct series *get_product(const struct filler *s, int entry)
+{
+    return entry == 0 ? s->stack[0].series : s->stack[entry].product;
+}
+
+/* Returns the product of all entries of the stack, to degree n. */
+static const struct series *fold_stack(struct filler *s, int n)
+{
+    for (int i = s->folded > 1 ? s->folded : 1; i < s->depth; i++)
+        s->kernel->carry(reserve_series(&s->stack[i].product), n, s->stack[i].series,
+                         get_product(s, i - 1));
+    s->folded = s->depth;
+    return get_product(s, s->depth - 1);
 }
 
 /* Four entries up to a degree in all, and `nq` in q. */
@@ -310,53 +365,88 @@ static double pack(struct parts *to, struct part *part, const struct polynomials
 }
 
 /* Roundings of part k, in units of 2^-53. Those of different steps half cancel, but not where K is
- * much the same in them. */
-static double count_roundings(size_t k)
+ * much the same in them. With dense output, short steps are often exactly the same. */
+static double count_roundings(const struct parts *p, size_t k)
 {
+    if (p->sample_target > 0)
+        return 2 * ROUNDING;
     return ROUNDING * fmax(0.75, fmin(1, 3.5 / sqrt((double)k + 1)));
 }
 
-static void weigh(struct filler *s, size_t k, double error, double size)
+/* Part k begins at the node `start`. */
+static void weigh(struct filler *s, size_t start, size_t k, double error, double size)
 {
     struct parts *p = s->parts;
     const struct curve_bounds b = bounds_over(s->frame->drive, p->part[k].t0, p->part[k].t1);
     const double h = p->part[k].t1 - p->part[k].t0;
     const double rest = h / p->omega * (b.u_error + s->frame->a_most * b.v_error) + h * b.d_error;
+    const size_t ends[] = {k + 1, start};
     /* Each of four entries may be off by the error: the matrix is by twice as much. */
-    p->cross[k] = 2 * error + count_roundings(k) * UNIT * fmax(size, OF_TERMS * s->terms);
-    for (size_t node = k; node <= k + 1; node++) {
-        p->node[node] += SAFETY_W * 0.5 * rest;
-        p->node_q[node] += SAFETY_W * 0.5 * h / p->omega * b.w_error;
+    p->cross[k] = 2 * error + count_roundings(p, k) * UNIT * fmax(size, OF_TERMS * s->terms);
+    for (size_t i = 0; i < (p->part[k].is_sample ? 1 : 2); i++) {
+        p->node[ends[i]] += SAFETY_W * 0.5 * rest;
+        p->node_q[ends[i]] += SAFETY_W * 0.5 * h / p->omega * b.w_error;
     }
 }
 
-static int fill_part(struct filler *s, size_t k, struct err *err)
+static double get_target(const struct parts *p, size_t k)
+{
+    return p->part[k].is_sample ? p->sample_target : p->target;
+}
+
+/* Sets and returns the degree of part k. Until the part is weighed, cross[k] holds its truncation
+ * error. */
+static int choose_degree(struct filler *s, size_t k)
+{
+    struct parts *p = s->parts;
+    struct part *part = &p->part[k];
+    const struct curve_bounds b = bounds_over(s->frame->drive, part->t0, part->t1);
+    const struct majorant m = majorant(p, s->frame, &b, part->t0, part->t1 - part->t0);
+    return part->degree =
+               majorant_find_degree(&m, 0.25 * get_target(p, k), SERIES_DEGREE_MAX, &p->cross[k]);
+}
+
+static void fill_part(struct filler *s, size_t start, size_t k, const struct series *whole)
 {
     struct parts *p = s->parts;
     const struct frame *f = s->frame;
     struct part *part = &p->part[k];
-    const struct curve_bounds b = bounds_over(f->drive, part->t0, part->t1);
-    const struct majorant m = majorant(p, f, &b, part->t0, part->t1 - part->t0);
     const double x = f->a_radius / f->a_scale, y = f->q_radius / f->q_scale;
-    double off, dropped, truncated;
-    const int n = majorant_find_degree(&m, 0.25 * f->target, SERIES_DEGREE_MAX, &off);
-    s->depth = 0;
-    s->terms = 1;
-    if (push_steps(s, part->t0, part->t1, n) != 0)
-        return err_set(err, ERR_JOB_REFUSED,
-                       "the coefficients of the equation are too large near t = %.9g", part->t0);
-    while (s->depth > 1)
-        merge(s, n);
-    const struct series *whole = s->stack[0].series;
+    const int n = part->degree;
+    double dropped, truncated;
     struct polynomials matrix = {.terms = s->chebyshev, .n = n};
     for (int e = 0; e < 4; e++)
         expand_entry(whole, e / 2, e % 2, n, x, s->chebyshev[e]);
     s->chebyshev[0][0][0] += 1;
     s->chebyshev[3][0][0] += 1;
     matrix.nq = whole->q < n ? whole->q : n;
-    part->na = economise(&matrix, y, 0.5 * f->target, &dropped);
-    part->nq = cut_degree(&matrix, y, 0.125 * f->target, &truncated);
-    weigh(s, k, off + dropped + truncated, pack(p, part, &matrix, x, y));
+    part->na = economise(&matrix, y, 0.5 * get_target(p, k), &dropped);
+    part->nq = cut_degree(&matrix, y, 0.125 * get_target(p, k), &truncated);
+    weigh(s, start, k, p->cross[k] + dropped + truncated, pack(p, part, &matrix, x, y));
+}
+
+/* Fills the step that begins at the node *start, with its samples, and moves *start to its end. */
+static int fill_step(struct filler *s, size_t *start, struct err *err)
+{
+    const struct part *part = s->parts->part;
+    size_t last = *start;
+    int n = choose_degree(s, last);
+    while (part[last].is_sample) {
+        const int next = choose_degree(s, ++last);
+        n = next > n ? next : n;
+    }
+    s->depth = s->folded = 0;
+    s->terms = 1;
+    for (size_t k = *start; k <= last; k++) {
+        if (push_steps(s, k > *start ? part[k - 1].t1 : part[k].t0, part[k].t1, n) != 0)
+            return err_set(err, ERR_JOB_REFUSED,
+                           "the coefficients of the equation are too large near t = %.9g",
+                           part[k].t0);
+        while (k == last && s->depth > 1)
+            merge(s, n);
+        fill_part(s, *start, k, fold_stack(s, n));
+    }
+    *start = last + 1;
     return 0;
 }
 
@@ -382,10 +472,12 @@ int parts_fill(struct parts *p, const struct frame *f, struct err *err)
     gauss_init(&s->gauss8, 8);
     gauss_init(&s->gauss16, 16);
     allocate_weights(p);
-    for (size_t k = 0; rc == 0 && k < p->count; k++)
-        rc = fill_part(s, k, err);
-    for (int i = 0; i < STACK; i++)
+    for (size_t start = 0; rc == 0 && start < p->count;)
+        rc = fill_step(s, &start, err);
+    for (int i = 0; i < STACK; i++) {
         mem_free(s->stack[i].series);
+        mem_free(s->stack[i].product);
+    }
     mem_free(s->work);
     return rc;
 }

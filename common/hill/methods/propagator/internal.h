@@ -14,7 +14,6 @@ struct curve_bounds bounds_over(const struct drive *d, double t0, double t1);
 /* The grid as a plan sees it. */
 struct frame {
     const struct drive *drive;
-    double target;
     double a_radius, q_radius; /* |a - a0| <= a_radius */
     double a_scale, q_scale;   /* powers of two, at least the radius */
     double a_most;             /* max |a| */

@@ -404,4 +404,4 @@ static int read(const double *state, const double *sum, size_t lanes, struct rea
 }
 
 ISA_DEFINE(kernel) = {contract, contract_rows, propagate,    propagate_each,
-                      forward,  backward,      conditioning, read};
+                      forward,  backward,      conditioning, read,           ISA_COMPILED};

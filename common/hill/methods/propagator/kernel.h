@@ -71,6 +71,7 @@ struct kernel {
     /* Reads a number off the state[2][32] at a node and the sums that backward came home with;
      * returns whether any lane is doubtful. */
     int (*read)(const double *state, const double *sum, size_t lanes, struct reading *r);
+    enum isa isa;
 };
 
 /* Powers of two a lane is brought back by, and the size that calls for it. */

@@ -7,6 +7,7 @@
  * damping may have done. */
 #include "common/hill/methods/propagator/lanes.h"
 
+#include "common/hill/methods/propagator/dense.h"
 #include <float.h>
 #include <math.h>
 #include <string.h>
@@ -26,6 +27,7 @@ struct lanes_work {
     struct levels *levels;
     const struct kernel *kernel;
     struct workspace level[LEVELS], *now;
+    struct dense *dense[LEVELS]; /* NULL without dense output */
     double *x, *sum;             /* [32], [3][32] */
     double *value, *error;       /* [32] of a number */
     double *size;                /* [32] */
@@ -85,8 +87,10 @@ void lanes_destroy(struct lanes_work *w)
 {
     if (w == NULL)
         return;
-    for (int l = 0; l < LEVELS; l++)
+    for (int l = 0; l < LEVELS; l++) {
         workspace_fini(&w->level[l]);
+        dense_destroy(w->dense[l]);
+    }
     mem_free(w->x);
     mem_free(w->sum);
     mem_free(w->kappa);
@@ -102,6 +106,11 @@ void lanes_destroy(struct lanes_work *w)
 static void take_level(struct lanes_work *w, struct workspace *l, const struct parts *p)
 {
     const struct outputs *o = &w->ivp->outputs;
+    if (p->sample_target > 0) { /* dense.c has room for its own matrices */
+        workspace_init(l, p, 0);
+        w->dense[l - w->level] = dense_create(w->ivp, p, w->kernel);
+        return;
+    }
     const bool is_long = p->count > HELD_PARTS_MAX;
     workspace_init(l, p, is_long ? SECTION_WINDOWS * workspace_window(p) : p->count);
     if (is_long && w->adjoint == NULL)
@@ -314,10 +323,7 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
 static void evaluate_parts(const struct lanes_work *w, const struct parts *all, size_t first,
                            size_t count, double *out)
 {
-    const struct parts some = {.part = all->part + first,
-                               .count = count,
-                               .coef = all->coef,
-                               .coef_count = all->coef_count};
+    const struct parts some = parts_select(all, first, count);
     if (w->q != NULL)
         w->kernel->propagate_each(&some, w->weight, w->x, w->lanes, out);
     else
@@ -415,6 +421,21 @@ static int solve_with_adjoints(struct lanes_work *w, struct strip *strip, const 
     return any;
 }
 
+static void solve_in_one_pass(struct lanes_work *w, struct strip *strip, const uint16_t *at,
+                              size_t n, unsigned char *coarse)
+{
+    for (size_t k = 0; w->q == NULL && k < n; k++)
+        w->own_q[k] = w->now->q;
+    const struct dense_points points = {.strip = strip,
+                                        .at = at,
+                                        .count = n,
+                                        .a = w->a,
+                                        .q = w->own_q,
+                                        .x = w->x,
+                                        .weight = w->q != NULL ? w->weight : NULL};
+    dense_solve(w->dense[w->now - w->level], w->now, &points, coarse);
+}
+
 size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at, size_t n,
                    uint16_t *again)
 {
@@ -430,7 +451,9 @@ size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at
             w->own_q[k] = w->q[at[k < n ? k : n - 1]];
         parts_weights_each(p, w->own_q, w->weight);
     }
-    if (!solve_with_adjoints(w, strip, at, n, coarse))
+    if (p->sample_target > 0)
+        solve_in_one_pass(w, strip, at, n, coarse);
+    else if (!solve_with_adjoints(w, strip, at, n, coarse))
         return 0;
     for (size_t k = 0; k < n; k++)
         if (coarse[k])

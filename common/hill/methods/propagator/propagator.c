@@ -11,6 +11,12 @@
 /* Of the tolerance, for the targets of all parts together. Errors are a few times their sum. */
 #define SHARE_OF_ALL 0.1
 
+/* A step with samples has at most this phase, since a longer one raises the degrees of them all. */
+static constexpr double SAMPLED_REACH = 1;
+
+/* The rounding errors of a step grow with the number of its samples. */
+static constexpr size_t SAMPLES_MAX = 128;
+
 struct curve_bounds bounds_over(const struct drive *d, double t0, double t1)
 {
     struct curve_bounds b;
@@ -108,14 +114,33 @@ static int refuse_cut(const struct drive *d, struct err *err)
     return err_hint(err, "reduce the ranges of the parameters, or shorten the time span");
 }
 
+/* Returns the length of the longest step that may have samples. */
+static double limit_sampled_step(const struct drive *d, const struct grid *g, double from,
+                                 const double *record, size_t record_count)
+{
+    return record_count > 0 ? SAMPLED_REACH / bound_rate(d, g, from, record[record_count - 1]) : 0;
+}
+
 static int cut(struct parts *p, const struct drive *d, const struct grid *g, double from,
                const double *record, size_t record_count, struct err *err)
 {
-    size_t cap = 0;
+    const double longest =
+        p->sample_target > 0 ? limit_sampled_step(d, g, from, record, record_count) : 0;
+    size_t cap = 0, in_step = 0; /* the parts of the last step, if it may have samples */
     double t = from;
     for (size_t k = 0; k < record_count; k++) {
-        if (record[k] > t && cut_interval(p, &cap, d, g, t, record[k], PARTS_MAX + k) != 0)
-            return refuse_cut(d, err);
+        if (in_step > 0 && in_step < SAMPLES_MAX &&
+            record[k] - p->part[p->count - 1].t0 <= longest) {
+            p->part[p->count - 1].is_sample = true;
+            add_part(p, &cap, p->part[p->count - 1].t0, record[k]);
+            in_step++;
+        } else if (record[k] > t) {
+            in_step = record[k] - t <= longest;
+            if (in_step > 0)
+                add_part(p, &cap, t, record[k]);
+            else if (cut_interval(p, &cap, d, g, t, record[k], PARTS_MAX + k) != 0)
+                return refuse_cut(d, err);
+        }
         t = record[k];
         p->record[k] = p->count;
     }
@@ -147,7 +172,7 @@ static void centre(struct parts *p, const struct grid *g, struct frame *f)
 static void choose_units(struct parts *p, const struct drive *d, const struct grid *g, double from,
                          double last, struct frame *f)
 {
-    *f = (struct frame){.drive = d, .target = p->target};
+    *f = (struct frame){.drive = d};
     centre(p, g, f);
     double slowest = last > from ? 1 / (last - from) : 1;
     p->omega = power_of_two(fmax(
@@ -158,13 +183,14 @@ static void choose_units(struct parts *p, const struct drive *d, const struct gr
     p->every = (size_t)(200 / (p->reach + 3));
 }
 
-int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
-                 size_t record_count, double reach, double target, struct parts **out,
+static int build_parts(const struct drive *d, const struct grid *g, double from, const double *record,
+                 size_t record_count, struct parts_accuracy accuracy, struct parts **out,
                  struct err *err)
 {
     struct frame f;
     struct parts *p = mem_alloc(1, sizeof *p);
-    *p = (struct parts){.reach = reach, .target = target};
+    *p = (struct parts){
+        .reach = accuracy.reach, .target = accuracy.target, .sample_target = accuracy.sample_target};
     p->record = mem_alloc(record_count + 1, sizeof *p->record);
     choose_units(p, d, g, from, record_count > 0 ? record[record_count - 1] : from, &f);
     if (cut(p, d, g, from, record, record_count, err) != 0 || parts_fill(p, &f, err) != 0) {
@@ -173,6 +199,22 @@ int parts_create(const struct drive *d, const struct grid *g, double from, const
     }
     *out = p;
     return 0;
+}
+
+int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
+                 size_t record_count, double reach, double target, struct parts **out,
+                 struct err *err)
+{
+    const struct parts_accuracy accuracy = {.reach = reach, .target = target};
+    return build_parts(d, g, from, record, record_count, accuracy, out, err);
+}
+
+int parts_create_for(const struct ivp *ivp, struct parts_accuracy accuracy, struct parts **out,
+                     struct err *err)
+{
+    const struct outputs *o = &ivp->outputs;
+    return build_parts(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count, accuracy, out,
+                       err);
 }
 
 void parts_destroy(struct parts *p)
@@ -287,16 +329,20 @@ static int degree(double r, double target)
 }
 
 /* Adds, for each of n reaches, the number of parts, and finds the longest of them by that measure.
- */
-static void count_parts(const struct drive *d, const struct grid *g, double from,
-                        const double *record, size_t record_count, size_t n, const double *reach,
-                        double *parts, double *longest)
+ * Returns the number of intervals between output times that are short enough for samples. */
+static double count_parts(const struct drive *d, const struct grid *g, double from,
+                          const double *record, size_t record_count, size_t n, const double *reach,
+                          double *parts, double *longest)
 {
-    double cell[CELLS], t = from;
+    const double sampled = limit_sampled_step(d, g, from, record, record_count);
+    double cell[CELLS], t = from, samples = 0;
     for (size_t k = 0; k < record_count; k++) {
         if (!(record[k] > t))
             continue;
-        const double sum = measure(d, g, t, record[k], cell);
+        const bool is_short = record[k] - t <= sampled;
+        const double sum = is_short ? SAMPLED_REACH * (record[k] - t) / sampled
+                                    : measure(d, g, t, record[k], cell);
+        samples += is_short;
         for (size_t i = 0; i < n; i++) {
             double needed = parts_needed(sum, reach[i]);
             parts[i] += needed;
@@ -304,6 +350,7 @@ static void count_parts(const struct drive *d, const struct grid *g, double from
         }
         t = record[k];
     }
+    return samples;
 }
 
 double parts_estimate(const struct drive *d, const struct grid *g, double from,
@@ -325,8 +372,9 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
     enum { CHOICES = 8 };
     static const double reach[CHOICES] = {2, 2.5, 3, 4, 5, 6, 8, 10};
     double parts[CHOICES] = {0}, longest[CHOICES] = {0}, best_cost = INFINITY;
-    count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
-    struct subdivision best = {reach[0], parts[0]};
+    const double samples =
+        count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
+    struct subdivision best = {reach[0], parts[0], samples};
     for (size_t c = 0; c < CHOICES; c++) {
         /* Rounding grows with the terms of the series; it may have a part of the tolerance. */
         if (c > 0 && 32 * DBL_EPSILON * growth(reach[c]) > 0.1 * tolerance)
@@ -337,7 +385,7 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
         double cost = parts[c] * ((4 * n + 20) * g->points + setup);
         if (cost < best_cost) {
             best_cost = cost;
-            best = (struct subdivision){reach[c], parts[c]};
+            best = (struct subdivision){reach[c], parts[c], samples};
         }
     }
     return best;

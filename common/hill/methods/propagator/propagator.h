@@ -11,11 +11,16 @@
  *
  * The entries are Taylor series about the middle of the grid, economised to the degree that the
  * error target needs (Chebyshev series in a, cut, and back to powers for Horner). Parts end where
- * an output asks for the solution. Only + - * / sqrt: the bits are the same on every machine. */
+ * an output asks for the solution. Only + - * / sqrt: the bits are the same on every machine.
+ *
+ * With dense output, output times that are close together share a step. The parts that end at them
+ * all begin where the step does. Only the last one advances the solution; the others are *samples*.
+ * Errors thus accumulate with the number of steps, and not with that of the output times. */
 
 struct part {
     double t0, t1;
     int na, nq, degree; /* in a, in q, and in both together */
+    bool is_sample;     /* the next part has the same t0 */
     uint32_t width;     /* of a row: [na + 1][4], and zeros up to a multiple of PART_BLOCK */
     uint32_t size;      /* the number of its coefficients */
     size_t coef, row;   /* its offsets in parts.coef and in a row */
@@ -50,6 +55,7 @@ static inline void part_find_offsets(const struct part *part, size_t *offset)
 struct parts {
     double reach;  /* largest sqrt(max |K|) * length of a part */
     double target; /* of the truncation error of each entry */
+    double sample_target; /* the same for samples; 0 without dense output */
     struct part *part;
     size_t count;
     double *coef; /* entries in the order zz, zp, pz, pp; innermost; aligned to 64 bytes */
@@ -67,6 +73,13 @@ struct parts {
     double *node, *node_q;
 };
 
+/* Returns a view of `count` parts from `first` on, for the kernels that evaluate polynomials. */
+static inline struct parts parts_select(const struct parts *p, size_t first, size_t count)
+{
+    return (struct parts){
+        .part = p->part + first, .count = count, .coef = p->coef, .coef_count = p->coef_count};
+}
+
 /* Errors of the drive cancel less over a few steps than over many. Returns the factor for that. */
 static inline double parts_drive_factor(size_t steps)
 {
@@ -79,12 +92,22 @@ static inline double parts_drive_factor(size_t steps)
 [[nodiscard]] int parts_create(const struct drive *d, const struct grid *g, double from,
                                const double *record, size_t record_count, double reach,
                                double target, struct parts **out, struct err *err);
+
+/* The members of struct parts that its creator chooses. */
+struct parts_accuracy {
+    double reach, target, sample_target;
+};
+
+/* The same for the output times of a problem, with dense output if that has a target. */
+[[nodiscard]] int parts_create_for(const struct ivp *ivp, struct parts_accuracy accuracy,
+                                   struct parts **out, struct err *err);
 void parts_destroy(struct parts *p);
 
 /* The subdivision that solves the grid at the least estimated cost for this tolerance. */
 struct subdivision {
     double reach;    /* the phase of one subinterval, in radians */
     double count;    /* of subintervals */
+    double samples;  /* how many of them are short enough to be samples */
 };
 struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, double from,
                                    const double *record, size_t record_count, double tolerance);

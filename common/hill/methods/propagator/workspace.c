@@ -38,7 +38,7 @@ void workspace_init(struct workspace *w, const struct parts *p, size_t section)
     forget_rows(w);
     for (size_t i = 0; i < count_kept_rows(w); i++)
         w->rows[i] = lanes_array(p->row_count);
-    if (section < p->count)
+    if (section > 0 && section < p->count)
         w->checkpoint = lanes_array((p->count / section + 1) * 2 * LANES);
 }
 
@@ -95,7 +95,7 @@ void workspace_turn(struct workspace *w, const struct ivp *ivp, const struct ker
 void workspace_store(struct strip *strip, size_t j, enum quantity_kind kind, const uint16_t *at,
                      size_t n, const struct lane_values *from)
 {
-    double *value = strip->value + j * STRIP, *error = strip->error + j * STRIP;
+    double *value = strip->value + j * strip->stride, *error = strip->error + j * strip->stride;
     const int *exponent = from->exponent;
     for (size_t k = 0; k < n; k++) {
         value[at[k]] = from->value[k];

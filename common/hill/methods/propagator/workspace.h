@@ -29,7 +29,8 @@ static inline size_t workspace_window(const struct parts *p)
     return 2 * p->every;
 }
 
-/* Makes room for the matrices and states of `section` parts: all, or a multiple of the window. */
+/* Makes room for the matrices and states of `section` parts: none, all, or a multiple of the
+ * window. */
 void workspace_init(struct workspace *w, const struct parts *p, size_t section);
 void workspace_fini(struct workspace *w);
 
