@@ -25,7 +25,7 @@ endif()
 # In the solver, only these sources are optimised, and the widest variant of each kernel.
 set(hot "/drive/(curve|function|series_check)\\.c|/methods/propagator/")
 if(NOT UNDER_TSAN) # which runs no numerical tests
-    string(APPEND hot "|/methods/stability/"
+    string(APPEND hot "|/methods/(phase|stability)/"
                       "|/taylor/(margin|tape|tape_half|step/step|integrator/round)\\.c")
 endif()
 foreach(archive solver hill)

@@ -35,6 +35,18 @@ void elementary_power(size_t n, const double *x, const double *y, double *restri
     exponential_kernel_for(isa_default())->power(n, x, y, f);
 }
 
+void elementary_sin_cos_of_sum(size_t n, const double *high, const double *low,
+                               double *restrict first, double *restrict second)
+{
+    trig_kernel_for(isa_default())->sin_cos_of_sum(n, high, low, first, second);
+}
+
+void elementary_split_exp(size_t n, const double *high, const double *low, double *restrict first,
+                          double *restrict second)
+{
+    exponential_kernel_for(isa_default())->split_exp(n, high, low, first, second);
+}
+
 #define EACH(name)                                                                                 \
     void elementary_##name(size_t n, const double *x, double *f)                                   \
     {                                                                                              \

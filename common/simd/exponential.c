@@ -33,5 +33,18 @@ static void run_power(size_t n, const double *x, const double *y, double *restri
             f[i] = scalar_pow(x[i], y[i]);
 }
 
-ISA_DEFINE(exponential_kernel) = {run_exp,  run_expm1, run_log,   run_log1p, run_sinh, run_cosh,
-                                  run_tanh, run_asinh, run_acosh, run_atanh, run_power};
+static void run_split_exp(size_t n, const double *high, const double *low,
+                          double *restrict mantissa, double *restrict exponent)
+{
+    for (size_t i = 0; i < n; i++) {
+        double shifted;
+        struct sum p = reduce_exponent((struct sum){high[i], low[i]}, &shifted);
+        struct sum e = add_ordered(1, p.high);
+        mantissa[i] = e.high + (e.low + p.low);
+        exponent[i] = shifted - ROUND;
+    }
+}
+
+ISA_DEFINE(exponential_kernel) = {run_exp,   run_expm1, run_log,   run_log1p,
+                                  run_sinh,  run_cosh,  run_tanh,  run_asinh,
+                                  run_acosh, run_atanh, run_power, run_split_exp};

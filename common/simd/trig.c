@@ -116,4 +116,17 @@ OVER_QUADRANTS(static void run_sin_cos(size_t n, const double *x, double *restri
                                        double *restrict c),
                (s[i] = find_sin(p), c[i] = find_cos(p)))
 
-ISA_DEFINE(trig_kernel) = {run_sin, run_cos, run_tan, run_sin_cos};
+/* The first two pieces have only 31 and 32 significant bits, so their products are exact up to
+ * |k| = 2^21. */
+static void run_sin_cos_of_sum(size_t n, const double *high, const double *low, double *restrict s,
+                               double *restrict c)
+{
+    for (size_t i = 0; i < n; i++) {
+        uint64_t is_hard;
+        struct quadrant p = reduce(high[i], low[i], &is_hard);
+        s[i] = find_sin(p);
+        c[i] = find_cos(p);
+    }
+}
+
+ISA_DEFINE(trig_kernel) = {run_sin, run_cos, run_tan, run_sin_cos, run_sin_cos_of_sum};

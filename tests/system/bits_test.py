@@ -30,8 +30,9 @@ JOBS = {
     "exact": driven(tolerance=1e-11, output=dict(OUTPUTS, X="max(abs(z))", N="first(z > 1.1)"), **GRID),
     "cspline": driven_by(sample(lambda t: np.cos(t) ** 2 + np.sin(t), 12, 301), output=OUTPUTS, **GRID),
     "long": driven(t__to=45, tolerance=1e-12, output={"F": "1 + z(t[200])"}, **GRID),
+    # The threads of the phase function share the fits of runs of knots, which they make on demand.
     "fast": driven_by(sample(np.cos, 12, 3001), tiles=[6, 2], output={"F": "z(9)"},
-                      grid={"q": {"from": 0, "to": 9e4, "count": 12}, "a": {"from": 1e5, "to": 1e6, "count": 16}}),
+                      grid={"q": {"from": 0, "to": 9e4, "count": 12}, "a": {"from": 1e5, "to": 1e8, "count": 16}}),
 }
 
 # For Runge-Kutta steps, with dense output.

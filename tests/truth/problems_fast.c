@@ -26,6 +26,7 @@ const struct problem fast_problems[] = {
     {.name = "fast_1e2", COS2T("w(t) = cos(2t); a to 100.", 1e2)},
     {.name = "fast_1e4", COS2T("w(t) = cos(2t); a to 1e4.", 1e4)},
     {.name = "fast_1e6", COS2T("w(t) = cos(2t); a to 1e6.", 1e6)},
+    {.name = "fast_1e8", COS2T("w(t) = cos(2t); a to 1e8.", 1e8)},
     {.name = "fast_driven",
      .about = "y'' + (4 + sin 3t) y = 0, y(0)=1, y'(0)=0; w = y; a to 1e6, large q.",
      .background = "y'' + (4 + sin(3*t))*y = 0",

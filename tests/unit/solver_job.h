@@ -142,7 +142,7 @@ static inline bool spec_suits_slice(const struct text_spec *spec)
     return suits;
 }
 
-/* Values of Hill's equation without a period are solved as one slice. */
+/* Values of Hill's equation without a period are solved as one slice, by the method of the spec. */
 static inline void job_run(struct solver_job *j)
 {
     if (!spec_suits_slice(&j->spec)) {

@@ -213,6 +213,8 @@ int text_slice_init(struct text_slice *s, const struct text_spec *t, struct err 
     s->slice = slice_describe(s->job, s->form, NULL, err);
     if (s->slice == NULL)
         return -1;
+    struct formulation *f = &s->slice->formulation;
+    f->requested = t->method;
     if (t->tolerance > 0)
         s->slice->numbers.tolerance = t->tolerance;
     return 0;

@@ -1,7 +1,7 @@
 #ifndef TESTS_UNIT_TEXT_SPEC_H
 #define TESTS_UNIT_TEXT_SPEC_H
 
-/* A job of Hill's equation with two axes as a single slice, for tests that choose
+/* A job of Hill's equation with two axes as a single slice, for tests that choose its method and
  * its tiles themselves:
  *
  *     z'' + damping z' + (u + a v + q w) z = force[0] + a force[1] + q force[2] */
@@ -33,6 +33,7 @@ struct text_spec {
     double y_start[2], period, tolerance;
     const double *times, *q, *a;
     struct table_rows table; /* the function W, if it has rows */
+    enum hill_method method;
 };
 
 /* As job_parse_plan. */

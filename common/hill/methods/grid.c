@@ -25,14 +25,22 @@ static size_t schedule_retries(struct hill_workspace *w, const struct point_list
     return count;
 }
 
+static int solve_first_pass(struct hill_workspace *w, struct point_list *inaccurate)
+{
+    inaccurate->count = 0;
+    if (w->phase != NULL)
+        return hill_solve_phase(w);
+    hill_list_all(w, inaccurate);
+    return hill_solve_level(w, LEVEL_COARSE, inaccurate);
+}
+
 /* Solves and stores the loaded strip, which begins at (row, column) of the block. */
 static int solve_strip(struct hill_workspace *w, const struct block *b, size_t row, size_t column)
 {
     struct point_list inaccurate;
     unsigned char is_retried[STRIP];
     const size_t offset = row * (b->a1 - b->a0) + column;
-    hill_list_all(w, &inaccurate);
-    if (hill_solve_level(w, LEVEL_COARSE, &inaccurate) != 0 || hill_reduce(w, NULL) != 0)
+    if (solve_first_pass(w, &inaccurate) != 0 || hill_reduce(w, NULL) != 0)
         return -1;
     size_t retries = schedule_retries(w, &inaccurate, row, column, is_retried);
     hill_store(w, retries > 0 ? is_retried : NULL, &w->results->target, offset);
@@ -45,7 +53,7 @@ static void prepare_row(struct hill_workspace *w, size_t q, size_t first, size_t
 {
     const double *value = w->ivp->q + q;
     size_t ahead = end - q < WORKSPACE_ROWS ? end - q : WORKSPACE_ROWS;
-    if ((q - first) % WORKSPACE_ROWS != 0)
+    if ((q - first) % WORKSPACE_ROWS != 0 || w->phase != NULL)
         return;
     lanes_ahead(w->lanes, LEVEL_COARSE, value, ahead);
     if (w->extrema != NULL)

@@ -286,7 +286,7 @@ def phase(draw):
     """The Liouville transformation gives z = (A cos(n G) + B sin(n G)) / sqrt(g), where G' = g."""
     g, integral, slope, bend, span = draw_frequency(draw)
     equation = f"z'' = -(n^2*({g})^2 + ({bend})/2 - 0.75*({slope})^2)*z"
-    n = np.exp(draw.axis(np.log(10), np.log(draw.log(300, 4e3)), 100))
+    n = np.exp(draw.axis(np.log(10), np.log(draw.log(300, 1e6)), 100))
     start = draw.start()
     fractions = [draw(0.1, 0.3) for _ in range(draw.choice(1, 2, 12))]
     texts = [f"{span[0]} + pi*{x * (span[1] - span[0])}" for x in fractions]

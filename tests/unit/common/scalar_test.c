@@ -199,6 +199,31 @@ static void every_instruction_set_has_the_scalar_values(void **state)
     }
 }
 
+/* The low parts are whole multiples of 2^-10 ulp, so that a long double holds each sum. */
+static void functions_of_sums_are_accurate(void **state)
+{
+    (void)state;
+    enum { N = 1003 };
+    double high[N], low[N], f[N], g[N];
+    uint64_t seed = 1;
+    for (size_t i = 0; i < N; i++) {
+        high[i] = draw_argument(&seed, 0) * (i % 2 ? ELEMENTARY_ANGLE_MAX : 1e4);
+        low[i] = ldexp(round(512 * draw_argument(&seed, 0)), ilogb(high[i]) - 62);
+    }
+    for (enum isa isa = ISA_PORTABLE; isa < ISA_COUNT && isa_is_supported(isa); isa++) {
+        trig_kernel_for(isa)->sin_cos_of_sum(N, high, low, f, g);
+        for (size_t i = 0; i < N; i++) {
+            assert_true(fabsl(f[i] - sinl((long double)high[i] + low[i])) < 0x1p-53);
+            assert_true(fabsl(g[i] - cosl((long double)high[i] + low[i])) < 0x1p-53);
+        }
+        exponential_kernel_for(isa)->split_exp(N, high, low, f, g);
+        for (size_t i = 0; i < N; i += 2) {
+            long double exact = ldexpl(expl((long double)high[i] + low[i]), -(int)g[i]);
+            assert_true(measure_error(f[i], exact) < 2);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +231,7 @@ int main(void)
         cmocka_unit_test(binary_functions_are_accurate),
         cmocka_unit_test(representable_results_are_exact),
         cmocka_unit_test(every_instruction_set_has_the_scalar_values),
+        cmocka_unit_test(functions_of_sums_are_accurate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -374,7 +374,7 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
     double parts[CHOICES] = {0}, longest[CHOICES] = {0}, best_cost = INFINITY;
     const double samples =
         count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
-    struct subdivision best = {reach[0], parts[0], samples};
+    struct subdivision best = {reach[0], parts[0], samples, 0};
     for (size_t c = 0; c < CHOICES; c++) {
         /* Rounding grows with the terms of the series; it may have a part of the tolerance. */
         if (c > 0 && 32 * DBL_EPSILON * growth(reach[c]) > 0.1 * tolerance)
@@ -385,7 +385,7 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
         double cost = parts[c] * ((4 * n + 20) * g->points + setup);
         if (cost < best_cost) {
             best_cost = cost;
-            best = (struct subdivision){reach[c], parts[c], samples};
+            best = (struct subdivision){reach[c], parts[c], samples, parts[c] * (4 * n + 20)};
         }
     }
     return best;

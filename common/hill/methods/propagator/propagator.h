@@ -108,6 +108,7 @@ struct subdivision {
     double reach;    /* the phase of one subinterval, in radians */
     double count;    /* of subintervals */
     double samples;  /* how many of them are short enough to be samples */
+    double operations; /* of one point */
 };
 struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, double from,
                                    const double *record, size_t record_count, double tolerance);

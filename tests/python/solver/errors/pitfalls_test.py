@@ -76,7 +76,7 @@ class Pitfalls(unittest.TestCase):
         for interpolation, job in (
             ("linear", grid | {"output": "z(t[1])"}),
             ("linear", grid | {"output": "max(abs(z))"}),
-            ("cspline", {"q": [1e4], "a": [1e6, 1e8], "output": "z(t[1])"}),
+            ("cspline", {"q": [1e4], "a": [1e6, 1e8], "output": "z(t[1])"}),  # the phase function
         ):
             with self.subTest(interpolation, output=job["output"]):
                 near, far = (solve_from(origin, interpolation, **job) for origin in (0, 1.7e9))

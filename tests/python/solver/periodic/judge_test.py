@@ -228,7 +228,7 @@ class Judge(unittest.TestCase):
 
     def test_close_output_times(self):
         """The stretch between them must add nothing to later errors."""
-        n, times = np.geomspace(10, 4e3, 100), [3, 3 + 1e-13, 3 + 1e-9, 3 + 1e-6, 10]
+        n, times = np.geomspace(10, 1e5, 100), [3, 3 + 1e-13, 3 + 1e-9, 3 + 1e-6, 10]
         job = {"equations": "z'' = -n^2*(2 + cos(t))*z", "start": {"z": 1, "z'": 0}, "t": 10}
         job["grid"] = {"n": n.tolist()}
         close = solve(job | {"output": {f"x{i}": f"z({t})" for i, t in enumerate(times)}})

@@ -18,7 +18,7 @@ static const struct choice {
 } choices[] = {
     {MATHIEU, VALUE, 300, 0, "polynomial propagator", NULL},
     {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL},
-    {MATHIEU, VALUE, 5, 1e8, "Taylor series", "on such a small grid"},
+    {MATHIEU, VALUE, 5, 1e8, "phase function", NULL},
     {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "floquet", "Floquet quantity"},
     {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "monodromy", "many periods"},
     {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", NULL},

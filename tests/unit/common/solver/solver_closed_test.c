@@ -1,4 +1,4 @@
-/* The solver against what is known in closed form: free motion, Airy's,
+/* The solver against what is known in closed form, by every method: free motion, Airy's,
  * Euler's, Meissner's, Lame's and Mathieu's equations, and the Wronskian. No other integrator takes
  * part. With z = 1 and z' = i at the start, re(z) and im(z) are the fundamental solutions. */
 #include <setjmp.h>
@@ -14,16 +14,19 @@
 #define U     0x1p-53
 #define CLOSE 1e-11 /* of the scale of a point */
 
+static const enum hill_method METHODS[] = {HILL_AUTO, HILL_PHASE};
+#define METHOD_COUNT (sizeof METHODS / sizeof *METHODS)
+
 static void check_close(const struct solver_job *j, int k, size_t i, double want, double scale)
 {
     double q = j->q[i / j->spec.a_count], a = j->a[i % j->spec.a_count];
     double error = fabs(j->field[k][i] - want);
     if (!(error <= CLOSE * scale))
-        fail_msg("output %d at q %.17g a %.17g: %.17g instead of %.17g (%.2g of scale)",
-                 k, q, a, j->field[k][i], want, error / scale);
+        fail_msg("method %d, output %d at q %.17g a %.17g: %.17g instead of %.17g (%.2g of scale)",
+                 (int)j->spec.method, k, q, a, j->field[k][i], want, error / scale);
     if (!(error <= (double)j->error[k][i] + 4 * U * scale))
-        fail_msg("output %d at q %.17g a %.17g: error %.3g, stated %.3g",
-                 k, q, a, error, (double)j->error[k][i]);
+        fail_msg("method %d, output %d at q %.17g a %.17g: error %.3g, stated %.3g",
+                 (int)j->spec.method, k, q, a, error, (double)j->error[k][i]);
 }
 
 /* z'' + k z = 0 for the time t: matrix (c, s; -k s, c). The solver does not round its phases. */
@@ -34,13 +37,13 @@ static void swing(double k, double t, double *c, double *s)
     *s = r == 0 ? t : (double)((k < 0 ? sinhl(r * t) : sinl(r * t)) / r);
 }
 
-static void test_free_motion(void **state)
+static void free_motion(enum hill_method method)
 {
-    (void)state;
     struct solver_job j;
     double T = 157 * (10.0 / 200);
     job_init(&j, 0, 4, 9, -4, 60, 129);
     j.spec.tolerance = 1e-12;
+    j.spec.method = method;
     j.outputs[1] = (struct output_text){"D", "z'(t[157])"};
     j.spec.output_count = 2;
     job_run(&j);
@@ -55,14 +58,14 @@ static void test_free_motion(void **state)
 }
 
 /* z'' + (a + q t) z = 0: Ai and Bi of -(a + q t) / q^(2/3) (DLMF 9.2). */
-static void test_airy(void **state)
+static void airy(enum hill_method method)
 {
-    (void)state;
     struct solver_job j;
     double T = 6.5;
     job_init(&j, 0.25, 2, 8, -1, 3, 21);
     j.spec.w = "t";
     j.spec.tolerance = 1e-12;
+    j.spec.method = method;
     j.outputs[0].text = "z(6.5)";
     job_run(&j);
     for (size_t i = 0; i < 8 * 21; i++) {
@@ -77,7 +80,7 @@ static void test_airy(void **state)
         double error = fabs(j.field[0][i] - z);
         double scale = 1 + hypot(z, dz / sqrt(fmax(1, fabs(a) + q * T)));
         if (!(error <= CLOSE * scale))
-            fail_msg("q %g a %g: %.3g of scale", q, a, error / scale);
+            fail_msg("method %d q %g a %g: %.3g of scale", (int)method, q, a, error / scale);
     }
     job_fini(&j);
 }
@@ -85,9 +88,8 @@ static void test_airy(void **state)
 /* z'' + q z / (1 + t)^2 = 0, Euler's: with x = 1 + t and nu^2 = q - 1/4, z = sqrt(x) (cos(nu log x)
  * - sin(nu log x) / (2 nu)). w falls by a million, as the frequency of a mode in an expanding
  * background does: what w is off by must be little beside what it has become. */
-static void test_euler(void **state)
+static void euler(enum hill_method method)
 {
-    (void)state;
     struct solver_job j;
     double times[] = {0, 999};
     job_init(&j, 1e3, 1e6, 12, 0, 0, 1);
@@ -95,6 +97,7 @@ static void test_euler(void **state)
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.tolerance = 1e-12;
+    j.spec.method = method;
     j.outputs[0].text = "z(t[1])";
     j.outputs[1] = (struct output_text){"D", "z'(t[1])"};
     j.spec.output_count = 2;
@@ -106,20 +109,23 @@ static void test_euler(void **state)
         double omega = sqrt(j.q[i]), scale = 1 + hypot(z, dz / omega);
         check_close(&j, 0, i, z, scale);
         check_close(&j, 1, i, dz, scale * omega);
+        if (method == HILL_PHASE && !((double)j.error[0][i] <= 10 * CLOSE * sqrt(1000)))
+            fail_msg("q %g: stated %.3g of the amplitude", j.q[i],
+                     (double)j.error[0][i] / sqrt(1000));
     }
     job_fini(&j);
 }
 
 /* A square wave of half-period 1: tr M / 2 = c1 c2 - (K1 + K2) / 2 s1 s2, K = a +- q (Magnus and
  * Winkler, Hill's Equation, 8.2). */
-static void test_meissner(void **state)
+static void meissner(enum hill_method method)
 {
-    (void)state;
     struct solver_job j;
     job_init(&j, -3, 3, 25, -1, 12, 53);
     j.spec.w = "1 - 2*floor(t)";
     j.spec.time_count = 41; /* 0 .. 2 */
     j.spec.tolerance = 1e-12;
+    j.spec.method = method;
     j.spec.z_start[1] = "i";
     j.outputs[0].text = "(re(z(2)) + im(z'(2)))/2";
     j.outputs[1] = (struct output_text){
@@ -137,9 +143,8 @@ static void test_meissner(void **state)
 
 /* w = cn^2(t; m = 1/2), from the Fourier series of dn^2 (DLMF 22.11.13, nome exp(-pi), and E by
  * Legendre's relation): over its period tr M / 2 = sqrt(2) cos(pi/4 sqrt(1 + 8 q)) at a = 0. */
-static void test_lame(void **state)
+static void lame(enum hill_method method)
 {
-    (void)state;
     struct solver_job j;
     char w[2048];
     double g = tgamma(0.25), K = g * g / (4 * sqrt(M_PI)), nome = exp(-M_PI), power = 1;
@@ -156,6 +161,7 @@ static void test_lame(void **state)
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.tolerance = 1e-12;
+    j.spec.method = method;
     j.spec.z_start[1] = "i";
     j.outputs[0].text = "(re(z(t[1])) + im(z'(t[1])))/2";
     job_run(&j);
@@ -174,7 +180,7 @@ static void test_lame(void **state)
  * and -2 at those of odd order (DLMF 28.2). GSL's values are the nearest doubles or next to them.
  */
 
-static void characteristic(char kind, int m, double q)
+static void characteristic(enum hill_method method, char kind, int m, double q)
 {
     struct solver_job j;
     double times[] = {0, M_PI}, want = m % 2 == 0 ? 2 : -2;
@@ -187,6 +193,7 @@ static void characteristic(char kind, int m, double q)
     j.spec.times = times;
     j.spec.time_count = 2;
     j.spec.tolerance = 1e-13;
+    j.spec.method = method;
     j.spec.z_start[1] = "i";
     j.outputs[0].text = "re(z(t[1])) + im(z'(t[1]))";
     job_run(&j);
@@ -195,28 +202,26 @@ static void characteristic(char kind, int m, double q)
     if (getenv("TRUTH_SHOW") != NULL)
         print_message("%c%-2d q %-5g off %.2e of %.2e\n", kind, m, q, off, allowed);
     if (!(off <= allowed))
-        fail_msg("%c%d(%g) = %.17g: trace %+g off by %.3g, allowed %.3g",
+        fail_msg("method %d: %c%d(%g) = %.17g: trace %+g off by %.3g, allowed %.3g", (int)method,
                  kind, m, q, a, want, off, allowed);
     job_fini(&j);
 }
 
-static void test_mathieu(void **state)
+static void mathieu(enum hill_method method)
 {
-    (void)state;
     static const double Q[] = {0.1, 0.5, 1, 2.5, 5, 10, 15, 20, 25};
     for (size_t i = 0; i < sizeof Q / sizeof *Q; i++) {
         for (int m = 0; m <= 10; m++) {
-            characteristic('a', m, Q[i]);
+            characteristic(method, 'a', m, Q[i]);
             if (m > 0)
-                characteristic('b', m, Q[i]);
+                characteristic(method, 'b', m, Q[i]);
         }
     }
 }
 
 /* det M = 1 within 1e-12 (1 + |M|^2), for drives of the question's family. */
-static void test_determinant(void **state)
+static void determinant(enum hill_method method)
 {
-    (void)state;
     static const struct {
         const char *background, *w;
         double last;
@@ -233,6 +238,7 @@ static void test_determinant(void **state)
         j.spec.times = times;
         j.spec.time_count = 2;
         j.spec.tolerance = 1e-12;
+        j.spec.method = method;
         j.spec.z_start[1] = "i";
         j.outputs[0].text = "re(z(t[1]))*im(z'(t[1])) - im(z(t[1]))*re(z'(t[1]))";
         j.outputs[1] = (struct output_text){"M", "abs(z(t[1]))^2 + abs(z'(t[1]))^2"};
@@ -240,15 +246,15 @@ static void test_determinant(void **state)
         job_run(&j);
         for (size_t i = 0; i < 25 * 57; i++)
             if (!(fabs(j.field[0][i] - 1) <= 1e-12 * (1 + j.field[1][i])))
-                fail_msg("drive %zu, q %g a %g: det - 1 = %.3g, |M|^2 = %.3g",
-                         d, j.q[i / 57], j.a[i % 57], j.field[0][i] - 1,
+                fail_msg("method %d, drive %zu, q %g a %g: det - 1 = %.3g, |M|^2 = %.3g",
+                         (int)method, d, j.q[i / 57], j.a[i % 57], j.field[0][i] - 1,
                          j.field[1][i]);
         job_fini(&j);
     }
 }
 
 /* Mathieu's equation with t in units of `unit`, a power of two. */
-static void solve_in_units(double unit, struct solver_job *j)
+static void solve_in_units(double unit, enum hill_method method, struct solver_job *j)
 {
     static char text[4][80];
     double rate = 1 / unit, period = M_PI * unit;
@@ -263,6 +269,7 @@ static void solve_in_units(double unit, struct solver_job *j)
     j->spec.period = period;
     j->spec.times = times;
     j->spec.time_count = 2;
+    j->spec.method = method;
     for (size_t k = 0; k < 3; k++)
         j->outputs[k] = (struct output_text){"F", text[1 + k]};
     j->outputs[3] = (struct output_text){"F", "trace"};
@@ -271,14 +278,13 @@ static void solve_in_units(double unit, struct solver_job *j)
 }
 
 /* What is stated, and what is called limited, does not depend on the unit of time. */
-static void test_units(void **state)
+static void units(enum hill_method method)
 {
-    (void)state;
     static const double other[] = {0x1p-40, 0x1p-20, 0x1p+20, 0x1p+40};
     struct solver_job one, j;
-    solve_in_units(1, &one);
+    solve_in_units(1, method, &one);
     for (size_t u = 0; u < sizeof other / sizeof *other; u++) {
-        solve_in_units(other[u], &j);
+        solve_in_units(other[u], method, &j);
         for (size_t i = 0; i < 9 * 33; i++) {
             assert_int_equal(j.status[i], one.status[i]);
             for (size_t k = 0; k < 4; k++) {
@@ -295,9 +301,8 @@ static void test_units(void **state)
 }
 
 /* z'' + a z = 1/2 + q cos(3 t / 2) from rest; near a = 9/4 it is in resonance. */
-static void test_forced(void **state)
+static void forced(enum hill_method method)
 {
-    (void)state;
     struct solver_job j;
     double T = 8, om = 1.5;
     job_init(&j, 0, 4, 9, 0.5, 30, 130);
@@ -306,6 +311,7 @@ static void test_forced(void **state)
     j.spec.force[FORCE_BY_Q] = "cos(1.5*t)";
     j.spec.z_start[0] = "0";
     j.spec.tolerance = 1e-12;
+    j.spec.method = method;
     j.outputs[0].text = "z(8)";
     job_run(&j);
     for (size_t i = 0; i < 9 * 130; i++) {
@@ -317,6 +323,24 @@ static void test_forced(void **state)
     }
     job_fini(&j);
 }
+
+#define BY_EVERY_METHOD(what)                                                                      \
+    static void test_##what(void **state)                                                          \
+    {                                                                                              \
+        (void)state;                                                                               \
+        for (size_t m = 0; m < METHOD_COUNT; m++)                                                  \
+            what(METHODS[m]);                                                                      \
+    }
+
+BY_EVERY_METHOD(free_motion)
+BY_EVERY_METHOD(airy)
+BY_EVERY_METHOD(euler)
+BY_EVERY_METHOD(meissner)
+BY_EVERY_METHOD(lame)
+BY_EVERY_METHOD(mathieu)
+BY_EVERY_METHOD(determinant)
+BY_EVERY_METHOD(units)
+BY_EVERY_METHOD(forced)
 
 int main(void)
 {

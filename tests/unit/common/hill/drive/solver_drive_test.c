@@ -309,7 +309,7 @@ static void test_spikes(void **state)
         struct solver_job j;
         job_init(&j, 0, 2, 2, 0.5, 7, 14);
         j.spec.w = spikes[c].w;
-        job_run_planned(&j);
+        job_run(&j);
         for (size_t i = 0; i < 28; i++) {
             double k = sqrt(j.a[i % 14]), t = j.times[157];
             double truth = i < 14 ? cos(k * t) : after_spike(k, spikes[c].s, t);

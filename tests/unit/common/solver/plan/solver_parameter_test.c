@@ -43,6 +43,7 @@ static void test_points(void **state)
     job_init(&j, 0, 1, 20, 0.1, 2, 10);
     j.spec.q_label = (struct text_label){.name = "c", .taken = "2*c"};
     j.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
+    j.spec.method = HILL_AUTO;
     job_run(&j);
     for (size_t i = 0; i < 200; i++) {
         q[i] = j.q[i / 10];
@@ -92,7 +93,7 @@ static void test_rounding_is_stated(void **state)
     (void)state;
     struct solver_job j;
     double times[] = {0, 100};
-    job_init(&j, 0, 0, 1, 100, 110, 50);
+    job_init(&j, 0, 0, 1, 1e5, 1.1e5, 50);
     j.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
     j.spec.times = times;
     j.spec.time_count = 2;
@@ -100,7 +101,7 @@ static void test_rounding_is_stated(void **state)
     job_run(&j);
     for (size_t i = 0; i < 50; i++) {
         long double truth = cosl((long double)j.a[i] * 100);
-        job_check(&j, 0, i, (double)truth, 1e-8);
+        job_check(&j, 0, i, (double)truth, 1e-7);
     }
     job_fini(&j);
 }

@@ -10,12 +10,13 @@ enum { SIDE = 20, TIMES = 4, POINTS = SIDE * SIDE };
 
 struct kind {
     const char *name;
+    enum hill_method method;
     double a;
 };
 
 static const struct kind kinds[] = {
-    {.name = "slow", .a = 7},
-    {.name = "fast", .a = 1e6},
+    {.name = "points", .method = HILL_AUTO, .a = 7},
+    {.name = "phases", .method = HILL_PHASE, .a = 1e6},
 };
 
 static void init(struct solver_job *j, const struct kind *kind)
@@ -25,6 +26,7 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->times = linspace(0, 10, TIMES);
     j->spec.times = j->times;
     j->spec.time_count = TIMES;
+    j->spec.method = kind->method;
 }
 
 static void check_near(double x, double y, double apart)
