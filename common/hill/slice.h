@@ -30,9 +30,9 @@ struct slice *slice_create(const struct job *job, const struct hill_form *form, 
 void slice_destroy(struct slice *s);
 
 /* Writes the range number of `count` points with the parameter values (q, a). `room` holds 2 count
- * numbers. */
-void slice_find_ranges(const struct slice *s, size_t count, const double *const value[2],
-                       double *room, unsigned *range);
+ * numbers. Without `uses_grid`, no point gets the range of the grid. */
+void slice_find_ranges(const struct slice *s, bool uses_grid, size_t count,
+                       const double *const value[2], double *room, unsigned *range);
 
 /* Returns the plan for scattered points of a range, borrowed from the slice, or NULL. */
 const struct slice_plan *slice_find_plan(struct slice *s, unsigned range, struct err *err);

@@ -177,18 +177,25 @@ static double joint(const struct curve *c, double t, double end, uint32_t *terms
     return s->t1 > t && s->t1 < end ? s->t1 : end;
 }
 
-/* What h^2 K has beside a straight line around t, where w is a cubic. */
+/* What a cubic has beside a straight line around t. */
+static double measure_bend(const struct curve *c, double t)
+{
+    double sum = 0;
+    if (c->count == 0)
+        return 0;
+    const struct segment *at = &c->segments[curve_find(c, t, 0)];
+    for (uint32_t k = 2; k < at->n; k++)
+        sum += fabs(c->coef[at->at + k]);
+    return sum;
+}
+
+/* The same of h^2 K, where all curves are cubics. */
 static double bend(const struct filler *s, double t, double h)
 {
-    const struct parts *p = s->parts;
-    const struct curve *w = &s->frame->drive->w;
-    double sum = 0;
-    if (w->count == 0)
-        return 0;
-    const struct segment *at = &w->segments[curve_find(w, t, 0)];
-    for (uint32_t k = 2; k < at->n; k++)
-        sum += fabs(w->coef[at->at + k]);
-    return h * h * (fabs(p->q0) + s->frame->q_radius) * sum;
+    const struct frame *f = s->frame;
+    const struct drive *d = f->drive;
+    return h * h * (fabs(s->parts->q0) + f->q_radius) * measure_bend(&d->w, t) +
+           h * h * (f->a_most * measure_bend(&d->v, t) + measure_bend(&d->u, t));
 }
 
 /* Whether the curves grow little in the complex plane, up to `radius` half steps from the step
