@@ -156,7 +156,10 @@ int lanes_each(struct lanes_work *w, enum level level, const double *q)
  * the same for all stay. */
 static void gather(struct lanes_work *w, const struct strip *strip, const uint16_t *at, size_t n)
 {
-    for (size_t k = 0; k < LANES; k++)
+    const bool are_adjacent = n == LANES && at[LANES - 1] - at[0] == LANES - 1; /* they ascend */
+    if (are_adjacent)
+        memcpy(w->a, strip->a + at[0], sizeof w->a);
+    for (size_t k = 0; !are_adjacent && k < LANES; k++)
         w->a[k] = strip->a[at[k < n ? k : n - 1]];
     for (size_t k = 0; w->careful && k < LANES; k++) {
         size_t i = at[k < n ? k : n - 1];
