@@ -14,10 +14,13 @@ static constexpr double POINT_NS = 15;
 /* The phase function only estimates its errors, so it must save a good part of the time. */
 static constexpr double PHASE_SHARE_MAX = 0.7;
 
-/* It cannot repay its setup on fewer steps of the propagator, or on less phase for each segment of
- * the drive. */
+/* It cannot repay its setup on fewer steps of the propagator. */
 static constexpr double PHASE_STEPS_MIN = 200;
-static constexpr double SEGMENT_RADIANS_MIN = 3;
+
+/* Nor does it pay with less phase in a segment of the drive. That of a formula spans a few radians
+ * of the drive, whereas it can join the pieces of a table. */
+static constexpr double SEGMENT_RADIANS_MIN = 20;
+static constexpr double PIECE_RADIANS_MIN = 3;
 
 static bool exceeds_limit(const struct ivp *ivp, struct subdivision s)
 {
@@ -43,7 +46,8 @@ static const char *find_objection(const struct ivp *ivp, struct subdivision s)
         return NULL;
     if (!(s.count >= fmax(PHASE_STEPS_MIN, 2 * (double)ivp->outputs.record_count)))
         return "the solution has too few oscillations";
-    if (!(s.count * s.reach >= SEGMENT_RADIANS_MIN * segments))
+    const double least = ivp->slice->form->table != NULL ? PIECE_RADIANS_MIN : SEGMENT_RADIANS_MIN;
+    if (!(s.count * s.reach >= least * segments))
         return "the coefficients vary as fast as the solution oscillates";
     return NULL;
 }

@@ -20,6 +20,8 @@ static const struct choice {
     {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL},
     {MATHIEU, VALUE, 5, 1e8, "phase function", NULL},
     {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "floquet", "Floquet quantity"},
+    {MATHIEU, "{`F`: `z(10)`, `g`: `mu`}", 300, 0, "floquet", NULL},
+    {MATHIEU, "{`F`: `z(10)*mu`}", 300, 0, "floquet", "Floquet quantity"},
     {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "monodromy", "many periods"},
     {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", NULL},
     {MATHIEU, "{`m`: `mean(z^2)`}", 300, 0, "interpolation with a bound", "step-by-step"},

@@ -8,7 +8,7 @@
 #include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 
-enum { ROWS = 3, COLUMNS = 37, POINTS = ROWS * COLUMNS, TIMES = 61, SAMPLES = 3 };
+enum { ROWS = 3, COLUMNS = 37, POINTS = ROWS * COLUMNS, TIMES = 201, SAMPLES = 3 };
 
 struct kind {
     const char *function[2]; /* the series; z and z' by default */
@@ -17,6 +17,7 @@ struct kind {
     const char *u, *v;
     double a[2], end, tolerance;
     size_t knots;
+    enum hill_method method;
 };
 
 static const struct kind kinds[] = {
@@ -43,6 +44,13 @@ static const struct kind kinds[] = {
      .function = {"re(z)", "im(z')"},
      .value = {"re(z(t[%zu]))", "im(z'(t[%zu]))"}},
     {.a = {1, 7}, .end = 10, .u = "abs(t - 4)", .v = "2 + sin(t)", .tolerance = 1e-13},
+    {.a = {-2, 7}, .end = 10, .scalar = "max(abs(z))"},
+    {.a = {1e6, 1e8}, .end = 10, .method = HILL_PHASE},
+    {.a = {-1e4, 1e4},
+     .end = 10,
+     .function = {"log(abs(z))", "z'"},
+     .value = {"lnabs(z(t[%zu]))", "z'(t[%zu])"},
+     .method = HILL_PHASE},
     {.a = {-1e4, 1e4},
      .end = 10,
      .function = {"log(abs(z))", "z'"},
@@ -61,6 +69,7 @@ static void init(struct solver_job *j, const struct kind *kind)
     job_init(j, 0, 4, ROWS, kind->a[0], kind->a[1], COLUMNS);
     set_times(j, kind->end, TIMES);
     j->spec.damping = kind->damping;
+    j->spec.method = kind->method;
     j->spec.u = kind->u;
     j->spec.v = kind->v;
     j->spec.z_start[0] = kind->start != NULL ? kind->start : "1";
@@ -89,7 +98,7 @@ static double compare_values(const struct solver_job *series, size_t k, size_t a
 /* Returns the geometric mean of the series' errors over those of single times. */
 static double compare_with_single_times(const struct solver_job *series, const struct kind *kind)
 {
-    static const size_t time[SAMPLES] = {3, 32, TIMES - 1};
+    static const size_t time[SAMPLES] = {3, 102, TIMES - 1};
     const size_t times = series->spec.time_count;
     char text[2 * SAMPLES][32];
     struct solver_job single;
@@ -149,8 +158,7 @@ static void check_scattered_points(const struct solver_job *j, size_t first, siz
     for (size_t i = 0; i < 4; i++) {
         size_t k = i / 2, own = i % 2 * times, grid = point[i % 2] * times;
         assert_memory_equal(value[k] + own, j->field[k] + grid, times * sizeof(double));
-        for (size_t n = 0; n < times; n++) /* scattered points assume the largest |q| */
-            assert_true(error[k][own + n] >= j->error[k][grid + n]);
+        assert_memory_equal(error[k] + own, j->error[k] + grid, times * sizeof(float));
         assert_int_equal(status[i % 2], j->status[point[i % 2]]);
     }
 }
@@ -161,9 +169,11 @@ static void test_values_depend_on_the_point_alone(void **state)
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         struct solver_job j;
         init(&j, &kinds[i]);
-        job_run(&j);
-        check_scattered_points(&j, POINTS - 1, 0);
-        check_scattered_points(&j, COLUMNS + 30, COLUMNS + 2);
+        if (spec_suits_slice(&j.spec)) {
+            job_run(&j);
+            check_scattered_points(&j, POINTS - 1, 0);
+            check_scattered_points(&j, COLUMNS + 30, COLUMNS + 2);
+        }
         job_fini(&j);
     }
 }
@@ -193,6 +203,33 @@ static int run_job(void *job, struct err *err)
     return 0;
 }
 
+/* Errors accumulate with the steps, of which there are far fewer than output times. */
+static void test_a_long_series_has_few_steps(void **state)
+{
+    (void)state;
+    constexpr size_t count = 20'000;
+    struct solver_job j;
+    struct arena arena = {0};
+    job_init(&j, 0, 0, 1, 1, 4, 2);
+    set_times(&j, 100, count);
+    j.spec.w = "0";
+    j.outputs[0].text = "z";
+    assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
+    assert_in_range(arena.peak_bytes / count, 1, 2500);
+    arena_release(&arena);
+    const struct parts *parts = levels_parts(j.sweep->levels, LEVEL_COARSE);
+    size_t steps = 0;
+    for (size_t n = 0; n < parts->count; n++)
+        steps += !parts->part[n].is_sample;
+    assert_in_range(steps, 200, 210);
+    for (size_t k = 0; k < count; k++) {
+        const double error = (double)j.error[0][count + k];
+        assert_true(fabsl(j.field[0][count + k] - cosl(2.0L * j.times[k])) <= error);
+        assert_true(error < 1e-11);
+    }
+    job_fini(&j);
+}
+
 /* The errors at a = q = 0 grow with the square of the time, and need the fine level. */
 static void test_a_long_span_takes_little_memory(void **state)
 {
@@ -219,6 +256,7 @@ int main(void)
         cmocka_unit_test(test_series_agree_with_single_times),
         cmocka_unit_test(test_values_depend_on_the_point_alone),
         cmocka_unit_test(test_an_ill_conditioned_series_is_limited),
+        cmocka_unit_test(test_a_long_series_has_few_steps),
         cmocka_unit_test(test_a_long_span_takes_little_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
