@@ -35,6 +35,7 @@ struct turns {
     double level_error; /* the largest, which counts as an error of z */
     double allowed;     /* the relative error of an extremum beyond which its point is left */
     double w_most, w_lack;                    /* |w|, and what its series may lack */
+    double damping, margin;                   /* see struct turns_way */
     int order, terms;                         /* of z, and of w at most */
     double *length, *turning, *w[2], *series; /* see struct turns_way */
 };
@@ -86,7 +87,8 @@ static inline double rise_at(const struct turns_work *w, size_t node, size_t k)
 /* What z of lane k is off by at most up to about the end of an interval. */
 static inline double error_at(const struct turns_work *w, size_t interval, size_t k)
 {
-    return TURNED * sqrt(w->square[(interval + 1) * LANES + k]) + w->turns->level_error;
+    return TURNED * w->turns->margin * sqrt(w->square[(interval + 1) * LANES + k]) +
+           w->turns->level_error;
 }
 
 static inline void put_answer(struct strip *strip, const struct wish *wish, size_t point,

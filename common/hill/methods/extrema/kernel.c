@@ -193,12 +193,14 @@ static inline vector find_late_top(const struct leg *l, int side, vector time)
 }
 
 /* Where K > 0, z^2 + z'^2 / K rises or falls all the way, and is z^2 where z turns: the square of a
- * maximum of |z| is between what that is at two nodes. */
+ * maximum of |z| is between what that is at two nodes. With damping, it is monotonic either by
+ * itself or times exp(2 c t), so that still holds within the margin. */
 static void find_tops(const struct turns_way *way, size_t from, size_t to, int side,
                       struct turns_tops *tops)
 {
     int groups = groups_of(way->lanes);
     const struct span span = span_of(way, groups);
+    const double shrinkage = 1 / way->margin;
     for (size_t n = from; n < to; n++)
         tops->bound[n] = find_bound(way, &span, n);
     EACH
@@ -219,13 +221,14 @@ static void find_tops(const struct turns_way *way, size_t from, size_t to, int s
             bits turns = slope * rise < 0;
             if (side != 0)
                 turns &= slope * side > 0;
-            vector top = choose(turns, larger(square, then), none);
-            vector least = choose(turns, smaller(square, then), none);
+            vector top = choose(turns, larger(square, then) * way->margin, none);
+            vector least = choose(turns, smaller(square, then) * shrinkage, none);
             if (span.a[g] <= tops->bound[n]) {
                 const struct leg l = {{z, next}, {slope, -rise}, {k, after}};
                 bits is_late = ~(smaller(k, after) > 0);
                 least = choose(is_late, none, least);
-                top = choose(is_late, find_late_top(&l, side, all(way->length[n])), top);
+                const vector time = all(way->length[n] * way->margin);
+                top = choose(is_late, find_late_top(&l, side, time), top);
             }
             lanes_out(tops->square + n * LANES)->v[g] = top;
             sure = larger(least, sure);
@@ -279,7 +282,7 @@ static void find_dips(const struct turns_way *way, size_t from, size_t to, const
             if (span.a[g] > bound)
                 continue;
             const struct leg l = leg_of(way, n, g);
-            vector time = all(way->length[n]);
+            vector time = all(way->length[n] * way->margin);
             vector z = choose_end(&l, 0, l.z), slope = choose_end(&l, 0, l.slope);
             vector least = smaller(absolute(l.z[0]), absolute(l.z[1]));
             bits turns = (l.slope[0] * l.slope[1] > 0) | turns_twice(&l, time);
@@ -307,6 +310,7 @@ struct near {
     struct lanes z, slope;           /* dz/ds where s = 0 */
     struct lanes k[TURNS_TERMS + 1]; /* z'' = -k(s) z; the last one is 0 */
     struct lanes s, low, high, sign, step;
+    struct lanes damping; /* adds -damping dz/ds to z'' */
     struct lanes lack; /* what k(s) is off by */
     bits is_second[GROUPS];
 };
@@ -346,7 +350,7 @@ static inline void approach_places(const struct turns_way *way, struct turns_sea
     if (aim == TURNS_TURN && t->is_new) {
         for (int i = 0; i < 2; i++) {
             k[i] = a + q * gather(way->w[i], node);
-            bend[i] = -k[i] * z[i];
+            bend[i] = -k[i] * z[i] - time * way->damping * rise[i];
         }
         begin = zero;
         end = zero + 1;
@@ -361,6 +365,7 @@ static inline void approach_places(const struct turns_way *way, struct turns_sea
     for (int j = 0; j < t->terms; j++)
         p->k[j].v[g] = gather(way->series + j, series) * q;
     p->k[0].v[g] += a;
+    p->damping.v[g] = choose(is_second, -time, time) * way->damping;
     p->lack.v[g] = absolute(q) * t->lack;
     p->k[t->terms].v[g] = zero;
     p->is_second[g] = is_second;
@@ -405,9 +410,10 @@ static inline void expand_series(const struct near *p, int order, int terms, str
                     after[g] += factor[g] * z;
                 }
             for (int g = 0; g < FLIGHT; g++) {
-                d[k + 1].v[at + g] = -sum[g] * by[0];
+                const vector damping = p->damping.v[at + g];
+                d[k + 1].v[at + g] = -(sum[g] + damping * d[k].v[at + g]) * by[0];
                 c[k + 2].v[at + g] = d[k + 1].v[at + g] * by[1];
-                d[k + 2].v[at + g] = -after[g] * by[1];
+                d[k + 2].v[at + g] = -(after[g] + damping * d[k + 1].v[at + g]) * by[1];
                 c[k + 3].v[at + g] = d[k + 2].v[at + g] * by[2];
             }
         }

@@ -25,6 +25,10 @@ struct turns_way {
                              * way from the first node to the second, and back */
     const double *node;     /* what a state of size 1 is off by at each node, ... */
     const double *turning;  /* ... and the square of the length in which z' makes it one of z */
+    double damping; /* c */
+    /* At least exp(2 |c| h) for the length h of any interval. The damping changes the bounds of an
+     * undamped solution within an interval by less than this factor. */
+    double margin;
     double *state, *square; /* [count + 1][2][32]: z, z'; [count + 1][32]: of a bound of what z has
                              * been off by up to there */
 };

@@ -4,8 +4,9 @@
 #include "common/hill/outputs/strip.h"
 #include "common/hill/methods/propagator/kernel.h"
 
-/* What happens on the way, for z'' + [a + q w(t)] z = 0 and reductions of z, |z| or z^2 alone,
- * such as max(abs(z)), count(z = 0) or first(abs(z) > 2).
+/* What happens on the way, for z'' + c z' + [a + q w(t)] z = 0 with a light and constant damping c,
+ * and reductions of z, |z| or z^2 alone, such as
+ * max(abs(z)), count(z = 0) or first(abs(z) > 2).
  *
  * The parts' matrices (propagator/) carry a point from node to node, so near each other that
  * between two of them z' and z change their signs once at most, but for what is looked at. Where

@@ -36,6 +36,8 @@ struct turns_work *turns_work_create(const struct turns *t, enum isa isa)
                                 .series = t->series,
                                 .node = w->space.node,
                                 .turning = t->turning,
+                                .damping = t->damping,
+                                .margin = t->margin,
                                 .a = w->a,
                                 .q = w->q,
                                 .state = w->space.state,

@@ -120,6 +120,26 @@ class TimeSeries(HillTest):
         assert_covers(chart, k[:, None] / np.cosh(t), 1e-6, rtol=1e-15)
 
 
+class DampedExtrema(HillTest):
+    def test_they_agree_with_taylor_series(self):
+        grid = {"q": np.linspace(0.05, 2, 9), "a": np.linspace(-0.5, 6, 11), "t": 15}
+        output = {"top": "max(abs(z))", "low": "min(z, t > 4)", "n": "count(z = 0.31)"}
+        for damping in "0.05", "0.5", "-0.2":
+            with self.subTest(damping=damping):
+                equation = f"z'' + {damping}*z' + (a + q*cos(1.3*t))*z = 0"
+                self.assert_agrees_with_taylor(equation, output=output, **grid)
+
+    def test_a_late_peak_keeps_its_digits(self):
+        a = np.linspace(4, 5, 70)
+        keys = {"start": START, "t": 400, "a": a, "output": {"F": "max(abs(z), t > 390)"}}
+        chart = hs.solve("z'' + 0.2*z' + a*z = 0", **keys)
+        omega = np.sqrt(a - 0.01)
+        turn = np.ceil(390 * omega / np.pi) * np.pi / omega
+        first = np.exp(-39) * abs(np.cos(390 * omega) + 0.1 / omega * np.sin(390 * omega))
+        true = np.maximum(np.exp(-0.1 * turn), first)
+        assert_covers(chart, true, 1e-6 * true, rtol=1e-12)
+
+
 class RepeatedTables(HillTest):
     def test_extrema_series_and_values(self):
         knots = np.linspace(0, np.pi, 41)
