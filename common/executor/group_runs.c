@@ -22,7 +22,8 @@ int executor_run_group(struct executor *e, enum output_group_kind kind, arena_wo
     return rc;
 }
 
-static void select_arrays(const struct output_group *g, const struct arrays *all, struct arrays *own)
+static void select_arrays(const struct output_group *g, const struct arrays *all,
+                          struct arrays *own)
 {
     own->status = all->status;
     for (size_t k = 0; k < g->job.output_count; k++) {
@@ -38,7 +39,8 @@ static uint8_t *locate_status(const struct solved_points *s, size_t i)
 
 static uint8_t choose_worse(uint8_t x, uint8_t y)
 {
-    static constexpr uint8_t rank[] = {[POINT_LIMITED] = 1, [POINT_OVERFLOW] = 2, [POINT_FAILED] = 3};
+    static constexpr uint8_t rank[] = {
+        [POINT_LIMITED] = 1, [POINT_OVERFLOW] = 2, [POINT_FAILED] = 3};
     return rank[x] > rank[y] ? x : y;
 }
 

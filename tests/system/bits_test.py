@@ -30,6 +30,11 @@ JOBS = {
     "exact": driven(tolerance=1e-11, output=dict(OUTPUTS, X="max(abs(z))", N="first(z > 1.1)"), **GRID),
     "cspline": driven_by(sample(lambda t: np.cos(t) ** 2 + np.sin(t), 12, 301), output=OUTPUTS, **GRID),
     "long": driven(t__to=45, tolerance=1e-12, output={"F": "1 + z(t[200])"}, **GRID),
+    "series": driven_by(sample(np.cos, 12, 301), tiles=[3, 2], output={"z": "z", "E": "z^2 + z'^2"},
+                        grid={"q": {"from": 0, "to": 4, "count": 15}, "a": {"from": -2, "to": 7, "count": 22}}),
+    "groups": {"equations": "z'' + 0.05*z' + (a + q*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "t": 12,
+               "output": {"rate": "mu", "top": "max(abs(z))"}, "tiles": [3, 2],
+               "grid": {"q": {"from": 0, "to": 4, "count": 15}, "a": {"from": -2, "to": 7, "count": 22}}},
     # The threads of the phase function share the fits of runs of knots, which they make on demand.
     "fast": driven_by(sample(np.cos, 12, 3001), tiles=[6, 2], output={"F": "z(9)"},
                       grid={"q": {"from": 0, "to": 9e4, "count": 12}, "a": {"from": 1e5, "to": 1e8, "count": 16}}),

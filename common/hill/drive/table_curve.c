@@ -94,8 +94,8 @@ static void add_period(struct curve *c, const struct curve *one, const double *v
                        const struct table_repetition *r, double periods, double *pending)
 {
     const double delay = periods * r->period;
-    const double displacement = (periods + 1) * r->period_error +
-                                DBL_EPSILON * (fabs(r->from) + delay + r->period);
+    const double displacement =
+        (periods + 1) * r->period_error + DBL_EPSILON * (fabs(r->from) + delay + r->period);
     for (size_t k = 0; k < one->count; k++) {
         const struct segment *s = &one->segments[k];
         const double t0 = c->count > 0 ? c->segments[c->count - 1].t1 : r->from, t1 = s->t1 + delay;

@@ -69,7 +69,7 @@ void phase_forward_cross(struct phase_forward *f, const struct phase_pack *pack,
 {
     for (size_t k = 0; k < lanes; k++)
         for (size_t n = 0; n < pack->count[k]; n++)
-            cross_stretch(&f->lane[k], (const double(*)[LANES])pack->entry[n], k);
+            cross_stretch(&f->lane[k], (const double (*)[LANES])pack->entry[n], k);
 }
 
 void phase_forward_read(const struct phase_forward *f, size_t lanes, int row,

@@ -37,7 +37,8 @@ struct dense {
     const struct ivp *ivp;
     const struct parts *parts;
     const struct kernel *kernel;
-    struct dense_part *part; /* [node] the one that ends there; the first rounds the initial state */
+    struct dense_part
+        *part; /* [node] the one that ends there; the first rounds the initial state */
 };
 
 /* ---- setup ---- */
@@ -255,8 +256,8 @@ static void advance_solution(const struct pass *pass, enum vector_kind vector)
 static void run_pass(struct dense *d, const struct workspace *w, const struct dense_points *points)
 {
     const struct outputs *o = &d->ivp->outputs;
-    struct pass pass = {
-        d, points, .is_in_order = points->count == points->strip->count, .count = 1};
+    struct pass pass = {d, points, .is_in_order = points->count == points->strip->count,
+                        .count = 1};
     for (size_t k = 0; k < points->count; k++)
         pass.is_in_order &= points->at[k] == k;
     for (enum vector_kind v = 0; v < VECTOR_COUNT; v++)

@@ -99,7 +99,9 @@ class TimeSeries(HillTest):
                 with self.subTest(count=count, solver=solver):
                     t = np.linspace(0, 10, count)
                     keys = {"t": t, "a": a, "q": q, "data": data, "solver": solver}
-                    chart = self.solve_by_hill("z'' + (a + q*W(t))*z = 0", output={"F": "z"}, **keys)
+                    chart = self.solve_by_hill(
+                        "z'' + (a + q*W(t))*z = 0", output={"F": "z"}, **keys
+                    )
                     true = np.cos(np.sqrt(a[:, None] + q)[..., None] * t)
                     assert_all_done(chart, true, 1e-9, slack=1e-14)
 
@@ -109,7 +111,9 @@ class TimeSeries(HillTest):
         keys["output"] = {"x": "z", "energy": "z^2 + z'^2", "last": "z(end)"}
         a, q = np.linspace(-1, 9, 30), np.linspace(0, 5, 25)
         for grid in {"a": a, "q": q}, {"q": q, "a": a}:
-            self.assert_agrees_with_taylor("z'' + 0.1*z' + (a + q*(W(t) - 0.2))*z = 0", **keys, **grid)
+            self.assert_agrees_with_taylor(
+                "z'' + 0.1*z' + (a + q*(W(t) - 0.2))*z = 0", **keys, **grid
+            )
 
     def test_growth_and_decay(self):
         """In a bound state, errors that are made during the growth go on growing in the decay."""
@@ -169,7 +173,12 @@ class ManyOscillations(HillTest):
         roots = np.array([1e3, 2e3, 1e6])
         for keys in {}, {"max_steps": 1000}:
             chart = self.solve_by_hill(
-                "z'' + (a + q*cos(t))*z = 0", t=100, q=[0], a=roots**2, output={"F": "z(100)"}, **keys
+                "z'' + (a + q*cos(t))*z = 0",
+                t=100,
+                q=[0],
+                a=roots**2,
+                output={"F": "z(100)"},
+                **keys,
             )
             assert_all_done(chart, np.cos(100 * roots), 1e-7, slack=1e-15)
 
@@ -221,7 +230,13 @@ class FloquetBesideTrajectories(unittest.TestCase):
         q, a, c = np.meshgrid(keys["q"], keys["a"], keys["c"], indexing="ij")
         points = hs.plan(equation, **keys)(q=q, a=a, c=c)
         for name in "rate", "F":
-            assert_covers(points, chart[name], 1e-3 * (1 + abs(chart[name])), name=name, slack=chart.error[name])
+            assert_covers(
+                points,
+                chart[name],
+                1e-3 * (1 + abs(chart[name])),
+                name=name,
+                slack=chart.error[name],
+            )
 
 
 if __name__ == "__main__":
