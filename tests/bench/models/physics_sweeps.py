@@ -7,8 +7,7 @@ from math import log, pi, sin, sqrt
 
 import numpy as np
 from models.sweep import Sweep, draw_points, make_scipy_function, split_equations
-from peers.model import Array
-from peers.numba_steppers import Rates
+from peers.model import Array, Rates
 
 
 def lorenz_series() -> Sweep:

@@ -5,8 +5,7 @@ from typing import Any, NamedTuple
 
 import hillsweep as hs
 import numpy as np
-from peers.model import Array
-from peers.numba_steppers import Rates
+from peers.model import Array, Rates
 
 
 class Sweep(NamedTuple):

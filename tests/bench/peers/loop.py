@@ -9,8 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 from numba import njit
-from peers.model import Array
-from peers.numba_steppers import Rates
+from peers.model import Array, Rates
 
 NO_PARAMETERS = np.empty(0)
 

@@ -10,8 +10,7 @@ from typing import Any
 import numpy as np
 from numba import carray, cfunc, njit, types
 from peers.compiled import compile_library
-from peers.model import Array
-from peers.numba_steppers import Rates
+from peers.model import Array, Rates
 
 LOOP = """
 #include <cstdint> // CyRK uses SIZE_MAX without it

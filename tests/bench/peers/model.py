@@ -12,7 +12,7 @@ stiff       optional: if true, only CVODE is compared
 """
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 import hillsweep as hs
@@ -21,6 +21,8 @@ from numpy.typing import NDArray
 
 Array = NDArray[Any]
 Entry = dict[str, Any]
+# Takes the time, the state and the parameters, and writes the derivatives to its last argument.
+Rates = Callable[[float, Array, Array, Array], None]
 
 SHAPE = (24, 16)
 SOLVED = (1, 4)  # the statuses "done" and "limited by round-off"

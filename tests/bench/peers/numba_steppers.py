@@ -4,10 +4,8 @@ from collections.abc import Callable
 
 import numpy as np
 from numba import njit
-from peers.model import Array
+from peers.model import Array, Rates
 
-# Takes the time, the state and the parameters, and writes the derivatives to its last argument.
-Rates = Callable[[float, Array, Array, Array], None]
 # Takes the time, the state, the outputs and the index of the time. Returns True to stop the integration.
 Observer = Callable[[float, Array, Array, int], bool]
 
