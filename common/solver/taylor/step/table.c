@@ -1,7 +1,9 @@
 /* Follows each lane through the pieces of the tabulated functions. A step never passes the end of a
- * piece. */
+ * piece, nor that of a piece of its argument. */
 #include "common/solver/taylor/step/step.h"
 
+#include "common/model/analysis/piecewise_affine.h"
+#include "common/solver/taylor/program/table_argument.h"
 #include <math.h>
 
 /* A table without values outside may be exceeded by this fraction of its range, for rounding. */
@@ -64,11 +66,11 @@ void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t i
 {
     const struct model_table *t = find_table(w, node);
     const size_t order = find_node(w, node)->order; /* of the derivative that the node takes */
-    double c[MODEL_TABLE_TERMS];
+    double c[MODEL_TABLE_TERMS] = {0};
     p->index = (double)index;
     size_t inner = read_piece(t, index, c);
     for (size_t j = 0; j < (size_t)w->program.table[node].terms; j++) {
-        double value = j + order < t->terms ? c[j + order] : 0;
+        double value = j + order < t->terms ? c[j + order] : isnan(c[0]) ? NAN : 0;
         for (size_t factor = j + 1; factor <= j + order; factor++)
             value *= (double)factor;
         p->coefficient[j] = value;
@@ -79,43 +81,114 @@ void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t i
     p->boundary[1] = index < (ptrdiff_t)t->pieces ? find_boundary(t, (size_t)(index + 1)) : NAN;
 }
 
-void tables_start(struct system_work *w, size_t k)
+struct lane_reader {
+    const struct system_work *work;
+    size_t lane;
+};
+
+/* The operands of varying nodes are coefficients. */
+static struct affine_number read_coefficient(const void *reader, node_id n)
+{
+    const struct lane_reader *r = reader;
+    const struct system_work *w = r->work;
+    const size_t index = w->system->point_index[n];
+    return (struct affine_number){row_of(w, w->point_value, index)[r->lane],
+                                  row_of(w, w->point_error, index)[r->lane]};
+}
+
+static void write_number(struct system_work *w, size_t index, size_t k, struct affine_number x)
+{
+    row_of(w, w->point_value, index)[k] = x.value;
+    row_of(w, w->point_error, index)[k] = x.error;
+}
+
+/* Writes the piece of the argument that begins at the lane's time. Returns the distance by which
+ * rounding may put the argument before its true start, and thus outside the table. */
+static double renew_argument(struct system_work *w, size_t node, size_t k)
 {
     const double time = w->program.time[k];
+    const struct affine_query query = {&w->system->model->graph, time,
+                                       copysign(1, w->program.unit[k]), read_coefficient,
+                                       &(struct lane_reader){w, k}};
+    const struct affine_piece p = piecewise_affine_find_piece(&query, find_node(w, node)->a);
+    write_number(w, point_table_slope(w->system, node), k, p.slope);
+    write_number(w, point_table_slope(w->system, node) + 1, k, p.offset);
+    write_number(w, point_table_limit(w->system, node), k, p.end);
+    return p.slope.value != 0
+               ? (TABLE_TIME_ROUNDING * fabs(p.slope.value) + p.slope.error) * fabs(time) +
+                     p.offset.error
+               : 0;
+}
+
+static void enter_table(struct system_work *w, size_t node, size_t k)
+{
+    const double margin =
+        table_argument_has_pieces(w->system, node) ? renew_argument(w, node, k) : 0;
+    const double *argument = row_of(w, w->point_value, point_table_slope(w->system, node));
+    const double slope = argument[k], offset = argument[w->lanes + k];
+    const bool falls = w->program.unit[k] > 0 ? slope < 0 : slope > 0;
+    const double x = slope * w->program.time[k] + offset + (falls ? -margin : margin);
+    struct table_piece piece;
+    tables_describe_piece(w, node, find_piece(find_table(w, node), x, falls), &piece);
+    w->table_kernel->enter(w, node, &piece, k);
+}
+
+void tables_start(struct system_work *w, size_t k)
+{
     w->stop[k] = w->final_time[k];
     w->has_last_stop |= lane_bit(k);
     if (w->system->table_node_count == 0)
         return;
-    for (size_t i = 0; i < w->system->table_node_count; i++) {
-        const double *argument = row_of(w, w->point_value, point_table_slope(w->system, i));
-        const double slope = argument[k], offset = argument[w->lanes + k];
-        const bool falls = w->program.unit[k] > 0 ? slope < 0 : slope > 0;
-        const struct model_table *t = find_table(w, i);
-        struct table_piece piece;
-        tables_describe_piece(w, i, find_piece(t, slope * time + offset, falls), &piece);
-        w->table_kernel->enter(w, i, &piece, k);
-    }
+    for (size_t i = 0; i < w->system->table_node_count; i++)
+        enter_table(w, i, k);
     _Alignas(64) tape_row unused = {0};
     w->table_kernel->find_stops(w, lane_bit(k), unused);
 }
 
+/* Renews the arguments whose pieces have ended. Returns their lanes, and adds the errors of those
+ * ends to a row. */
+static uint32_t pass_limits(struct system_work *w, uint32_t lanes, double *error)
+{
+    uint32_t passed = 0;
+    for (size_t i = 0; i < w->system->table_node_count; i++) {
+        const size_t index = point_table_limit(w->system, i);
+        const double *limit = row_of(w, w->point_value, index);
+        FOR_LANES (k, table_argument_has_pieces(w->system, i) ? lanes : 0) {
+            if (w->program.unit[k] > 0 ? w->program.time[k] < limit[k]
+                                       : w->program.time[k] > limit[k])
+                continue;
+            error[k] += row_of(w, w->point_error, index)[k];
+            passed |= lane_bit(k);
+            enter_table(w, i, k);
+        }
+    }
+    return passed;
+}
+
 void tables_advance(struct system_work *w, uint32_t lanes)
 {
+    tape_row error = {0};
+    const uint32_t renewed = pass_limits(w, lanes, error);
     const uint32_t skipping = w->table_kernel->find_stops(w, lanes, w->time_error);
-    /* A continuous table jumps only across a piece that is shorter than the resolution of t. */
+    FOR_LANES (k, renewed)
+        w->time_error[k] += error[k];
+    /* A continuous table jumps only across a piece that is shorter than the resolution of t, or
+     * with its argument. */
     if (!w->system->has_table_jumps && w->program.monitor_count == 0)
-        lanes = skipping;
+        lanes = skipping | renewed;
     if (lanes == 0)
         return;
     w->crossing_kernel->fix_time(w, lanes);
     w->crossing_kernel->begin_jump(w, lanes);
 }
 
+/* A piecewise argument gets the message of a lookup, which names its value. */
 const struct model_table *tables_find_exceeded(const struct system_work *w, size_t k)
 {
     for (size_t i = 0; i < w->system->table_node_count; i++) {
         const struct model_table *t = find_table(w, i);
-        if (t->outside == TABLE_ERROR && is_outside(t, (ptrdiff_t)w->table[i].piece[k]))
+        if (t->outside == TABLE_ERROR && !table_argument_has_pieces(w->system, i) &&
+            is_outside(t, (ptrdiff_t)w->table[i].piece[k]))
             return t;
     }
     return NULL;

@@ -1,5 +1,6 @@
 /* Moves the lanes through the pieces of the tables (table.c), and expands those pieces, on vectors.
  * Compiled once per instruction set. */
+#include "common/solver/taylor/program/table_argument.h"
 #include "common/solver/taylor/step/lanes.h"
 
 /* The argument of a table node is slope t + offset. */
@@ -23,6 +24,19 @@ static inline vector orient(const struct system_work *w, size_t at, vector x)
     return (vector)((bits)x ^ ((bits)load(w->program.unit, at) & INT64_MIN));
 }
 
+/* Ends a piece at the limit of its argument, also if that is later only by rounding errors. */
+static inline vector apply_limit(const struct system_work *w, size_t node, size_t at, vector end)
+{
+    const size_t place = point_table_limit(w->system, node) * row_length(w) + at;
+    const vector limit = load(w->point_value, place);
+    if (!any(is_finite(limit)))
+        return end;
+    const struct argument x = load_argument(w, node, at);
+    const vector margin = TABLE_TIME_ROUNDING * absolute(limit) + load(w->point_error, place) +
+                          (x.slope_error * absolute(limit) + x.offset_error) / absolute(x.slope);
+    return choose(is_finite(limit) & ~(orient(w, at, limit - end) > margin), limit, end);
+}
+
 static inline void load_piece(struct system_work *w, size_t node, const struct table_piece *p,
                               size_t at, bits lanes)
 {
@@ -31,8 +45,9 @@ static inline void load_piece(struct system_work *w, size_t node, const struct t
     const bits rises = orient(w, at, x.slope) > 0;
     const vector boundary = choose(rises, all(p->boundary[1]), all(p->boundary[0]));
     const bits has_end = (absolute(x.slope) > 0) & (boundary <= INFINITY);
-    store_lanes(rows->end, at, lanes,
-                choose(has_end, (boundary - x.offset) / x.slope, orient(w, at, all(INFINITY))));
+    const vector end =
+        choose(has_end, (boundary - x.offset) / x.slope, orient(w, at, all(INFINITY)));
+    store_lanes(rows->end, at, lanes, apply_limit(w, node, at, end));
     for (int j = 0; j < w->program.table[node].terms; j++)
         store_lanes(rows->coefficient[j], at, lanes, all(p->coefficient[j]));
     store_lanes(rows->piece, at, lanes, all(p->index));
