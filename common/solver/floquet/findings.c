@@ -81,14 +81,9 @@ static void classify_discs(struct findings *f, const struct subsystem *subsystem
     f->growth = multipliers_find_growth(f->multiplier, p->order, is_reciprocal);
 }
 
-/* A point may have a symmetry that the others lack, as at the start of a damping axis. */
-static const struct subsystem *find_special_subsystems(struct findings *f,
-                                                       const struct point_table *t, size_t point)
+const struct subsystem *findings_classify_subsystems(struct findings *f, uint64_t zeros)
 {
     const struct linear_problem *p = f->problem;
-    uint64_t zeros = 0;
-    for (size_t j = 0; j < p->model->parameter_count && j < MODEL_PARAMETERS_MAX; j++)
-        zeros |= (uint64_t)(t->parameter[j][point] == 0) << j;
     if (zeros == 0)
         return p->subsystem;
     struct subsystem *special = &f->special[zeros % ZERO_SETS * p->subsystem_count];
@@ -98,6 +93,16 @@ static const struct subsystem *find_special_subsystems(struct findings *f,
     }
     f->zeros[zeros % ZERO_SETS] = zeros;
     return special;
+}
+
+/* A point may have a symmetry that the others lack, as at the start of a damping axis. */
+static const struct subsystem *find_special_subsystems(struct findings *f,
+                                                       const struct point_table *t, size_t point)
+{
+    uint64_t zeros = 0;
+    for (size_t j = 0; j < f->problem->model->parameter_count && j < MODEL_PARAMETERS_MAX; j++)
+        zeros |= (uint64_t)(t->parameter[j][point] == 0) << j;
+    return findings_classify_subsystems(f, zeros);
 }
 
 static void find_multipliers(struct findings *f, const struct point_table *t, size_t point,

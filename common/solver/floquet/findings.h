@@ -32,6 +32,10 @@ struct findings {
 void findings_init(struct findings *f, const struct linear_problem *p);
 void findings_fini(struct findings *f);
 
+/* Returns the subsystems with the symmetries that they have if the parameters in the bit set are 0.
+ * They are borrowed until the next call. */
+const struct subsystem *findings_classify_subsystems(struct findings *f, uint64_t zeros);
+
 /* Derives the findings of a point of the table from its record and the errors of that. */
 void findings_derive(struct findings *f, const struct point_table *t, size_t point,
                      const double *value, const double *error, double log_scale);

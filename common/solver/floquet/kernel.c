@@ -630,5 +630,134 @@ static void find_quasienergies(const struct run_polynomials *p, struct result_sh
         sort_phases(p, p->degree, energy);
 }
 
-ISA_DEFINE(floquet_kernel) = {combine,    evaluate,       solve_quartic, solve_rotation,
-                              find_roots, find_undecided, find_mu,       find_quasienergies};
+/* ---- oscillators ---- */
+
+/* The multipliers are x +- sqrt(d). The other members are valid only where they are clearly real
+ * or clearly complex. */
+struct discriminant {
+    vector x, x_error, root, root_error; /* the root of |d| */
+    bits is_real, is_complex;
+};
+
+/* Near a narrow tongue the traceless part of the matrix gives more digits of d, and in a narrow
+ * band the determinant does. That of a scaled matrix vanishes beside the rounding errors. */
+INLINE struct discriminant find_discriminant(const vector *m, const vector *e, vector exponent,
+                                             bool is_unimodular)
+{
+    const vector x = (m[0] + m[3]) / 2, y = (m[0] - m[3]) / 2;
+    const vector x_error = (e[0] + e[3]) / 2 + UNIT_ROUNDOFF * (absolute(m[0]) + absolute(m[3]));
+    vector d = y * y + m[1] * m[2];
+    vector d_error = (2 * absolute(y) + x_error) * x_error + (absolute(m[1]) + e[1]) * e[2] +
+                     absolute(m[2]) * e[1] + 4 * UNIT_ROUNDOFF * (y * y + absolute(m[1] * m[2]));
+    if (is_unimodular) {
+        const vector determinant = choose(exponent == 0, all(1), all(0));
+        const vector error =
+            (2 * absolute(x) + x_error) * x_error + 4 * UNIT_ROUNDOFF * (x * x + determinant);
+        d = choose(error < d_error, x * x - determinant, d);
+        d_error = choose(error < d_error, error, d_error);
+    }
+    const vector size = root(absolute(d));
+    /* The true root is at least 0.86 times as large. */
+    const vector error = 0.54 * d_error * inverse_root_above(absolute(d)) + UNIT_ROUNDOFF * size;
+    return (struct discriminant){x, x_error, size, error, d > 4 * d_error, d < -4 * d_error};
+}
+
+/* The condition of findings_derive, by a bound that needs no units. */
+INLINE bits is_matrix_accurate(const vector *m, const vector *e, double tolerance)
+{
+    const vector size = larger(larger(m[0] * m[0], m[3] * m[3]), absolute(m[1] * m[2]));
+    const vector diagonal = larger(e[0], e[3]);
+    return (diagonal * diagonal + e[1] * e[2] <= tolerance * tolerance * size) & (size < INFINITY);
+}
+
+INLINE bits store_trace(struct oscillator_run *r, size_t at, struct discriminant d, vector exponent)
+{
+    const vector twice = (vector)((bits)(exponent + (0x1p52 + 1024)) << 52);
+    store(r->trace[0], at, twice * d.x);
+    store(r->trace[1], at, twice * d.x_error);
+    return absolute(exponent) < 500;
+}
+
+/* Stores the spectral radius and its relative error in place of mu. */
+INLINE bits store_radius(struct oscillator_run *r, size_t at, struct discriminant d)
+{
+    const bits is_on_circle = d.is_complex & (all(r->is_unimodular) > 0);
+    vector radius = absolute(d.x) + d.root;
+    if (!r->is_unimodular)
+        radius = choose(d.is_real, radius, root(d.x * d.x + d.root * d.root));
+    const vector error = (d.x_error + d.root_error) / radius + 4 * UNIT_ROUNDOFF;
+    store(r->mu[0], at, choose(is_on_circle, all(1), radius));
+    store(r->mu[1], at, choose(is_on_circle, all(0), error * (1 + 2 * error)));
+    return is_on_circle | (error <= smaller(all(r->tolerance), all(0.25)));
+}
+
+/* See find_rotation_number in findings.c. In a band, the count of zeros needs a certain sign at the
+ * end, which is that of an entry off the diagonal. */
+INLINE bits store_nu(struct oscillator_run *r, size_t at, struct discriminant d, vector zeros,
+                     bits has_signs)
+{
+    vector share = choose(d.x < 0, all(1), all(0)), error = all(0);
+    if (any(d.is_complex)) {
+        const vector reach =
+            (absolute(d.x) * d.root_error + d.root * d.x_error) / (d.x * d.x + d.root * d.root);
+        share = choose(d.is_complex, find_argument((struct pair){d.x, d.root}) / M_PI, share);
+        error = choose(d.is_complex, 0.5 * reach + 0x1p-50 * (2 + zeros), error);
+    }
+    const bits is_odd = ((bits)(zeros + 0x1p52) & 1) != 0;
+    store(r->nu[0], at, choose(is_odd, zeros + 1 - share, zeros + share));
+    store(r->nu[1], at, error);
+    return (d.is_real & (absolute(d.x) > d.x_error)) |
+           (d.is_complex & has_signs & (error <= r->tolerance) &
+            (8 * d.x_error < absolute(d.x) + d.root));
+}
+
+/* Turns the radii into mu and the verdicts. Returns the lanes that have a verdict. */
+INLINE uint32_t finish_growth(struct oscillator_run *r, const double *exponent, size_t count)
+{
+    const struct rate inverse = {all(1 / r->period), all(r->period_error / r->period)};
+    alignas(64) double logarithm[RUN_LENGTH];
+    uint32_t lanes = 0;
+    find_logarithms(count, r->mu[0], logarithm);
+    for (size_t at = 0; at < count; at += WIDTH) {
+        const vector shift = M_LN2 * load(exponent, at);
+        const vector growth = load(logarithm, at) + shift;
+        const vector error = load(r->mu[1], at) + 4 * UNIT_ROUNDOFF * absolute(shift);
+        const bits is_stable = (growth < -error) | (error == 0);
+        const struct rate mu = find_rate(growth, error, inverse);
+        store(r->mu[0], at, mu.value);
+        store(r->mu[1], at, mu.error);
+        store(r->stable[0], at, choose(is_stable, all(1), all(-1)));
+        store(r->stable[1], at, all(0));
+        lanes |= find_lanes(is_stable | (growth > error)) << at;
+    }
+    return lanes;
+}
+
+static uint32_t solve_oscillators(const struct transition_matrices *matrices, size_t count,
+                                  struct oscillator_run *r)
+{
+    uint32_t lanes = 0;
+    for (size_t at = 0; at < count; at += WIDTH) {
+        const vector exponent = load(matrices->exponent, at);
+        vector m[4], e[4];
+        for (size_t k = 0; k < 4; k++) {
+            m[k] = load(matrices->value[k], at);
+            e[k] = load(matrices->error[k], at);
+        }
+        const struct discriminant d = find_discriminant(m, e, exponent, r->is_unimodular);
+        bits is_good = is_matrix_accurate(m, e, r->tolerance);
+        if (r->needs_trace)
+            is_good &= store_trace(r, at, d, exponent);
+        if (r->needs_growth)
+            is_good &= store_radius(r, at, d) & (d.is_real | d.is_complex);
+        if (r->needs_nu)
+            is_good &= store_nu(r, at, d, load(matrices->zeros, at),
+                                (absolute(m[1]) > e[1]) & (absolute(m[2]) > e[2]));
+        lanes |= find_lanes(is_good) << at;
+    }
+    return r->needs_growth ? lanes & finish_growth(r, matrices->exponent, count) : lanes;
+}
+
+ISA_DEFINE(floquet_kernel) = {combine,        evaluate,           solve_quartic,
+                              solve_rotation, find_roots,         find_undecided,
+                              find_mu,        find_quasienergies, solve_oscillators};

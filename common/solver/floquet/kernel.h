@@ -5,6 +5,7 @@
 #include "common/simd/isa.h"
 #include "common/solver/floquet/characteristic.h"
 #include "common/solver/interpolation/runs.h"
+#include "common/solver/method/transition.h"
 
 /* From interpolated characteristic polynomials to multipliers, on vectors. A result depends on its
  * own run (interpolation/runs.h) alone, and only on the part up to its own position.
@@ -57,6 +58,15 @@ struct run_polynomials {
     double *root_re, *root_im, *root_radius; /* [degree] isolated discs, or NULL if not needed */
 };
 
+/* One run of real matrices of order 2, whose entries are known. */
+struct oscillator_run {
+    alignas(64) double trace[2][RUN_LENGTH], mu[2][RUN_LENGTH]; /* values, then errors */
+    double stable[2][RUN_LENGTH], nu[2][RUN_LENGTH];
+    double period, period_error, tolerance;
+    bool is_unimodular; /* the determinant is 1 */
+    bool needs_trace, needs_growth, needs_nu;
+};
+
 struct floquet_kernel {
     void (*combine)(const struct combination *c);
     void (*evaluate)(const struct run_series *s);
@@ -71,6 +81,10 @@ struct floquet_kernel {
     /* These follow, with the formulas of multipliers.c and findings.c. */
     void (*find_mu)(const struct run_polynomials *p, struct result_sheets mu);
     void (*find_quasienergies)(const struct run_polynomials *p, struct result_sheets energy);
+    /* Returns a bit for each of the first `count` lanes whose results are decided, and are within
+     * the tolerance. */
+    uint32_t (*solve_oscillators)(const struct transition_matrices *m, size_t count,
+                                  struct oscillator_run *run);
 };
 
 ISA_DECLARE(floquet_kernel)

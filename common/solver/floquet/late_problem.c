@@ -8,16 +8,33 @@
 #include "common/model/nesting.h"
 #include "common/solver/floquet/point_values.h"
 #include "common/solver/floquet/power_kernel.h"
+#include "common/solver/floquet/remainders.h"
 #include <float.h>
 #include <math.h>
 #include <string.h>
 
-#define PERIODS_MIN          32          /* that repay the setup */
 #define PERIODS_PER_COLUMN   2           /* for each integration of a column */
 #define SEARCHED_PERIODS_MIN 128         /* that repay each point's search for a period */
 #define FORCED_PERIODS_MIN   1e4         /* if the job names its solver, or has reductions */
 #define SPAN_MARGIN          1.001       /* for the rounding of its middle */
 #define MISMATCH_MAX         DBL_EPSILON /* relative, between the periods of two terms */
+
+/* A period takes about this many Taylor steps, and one more for each piece of a table. */
+constexpr double STEPS_PER_PERIOD = 8;
+
+/* The setup takes as long as this many steps of one point, if the points fill the lanes. Any fewer
+ * points take as long as LANE_POINTS do. */
+constexpr double SETUP_STEPS = 3000;
+constexpr double LANE_POINTS = 12;
+
+/* The power of an oscillator's matrix takes this many steps. Any other takes one for each column.
+ */
+constexpr double OSCILLATOR_POWER_STEPS = 0.5;
+
+/* A grid of this many points may be interpolated over the whole span instead. That costs less than
+ * the powers do, up to the following number of periods. */
+constexpr double CHART_POINTS_MIN = 1024;
+constexpr double CHART_PERIODS_MAX = 10;
 
 enum { SOURCE_STATES_MAX = 32 };
 
@@ -265,12 +282,17 @@ static void list_nodes(struct late_problem *p)
     }
     p->total_times = p->time_count + (has_series ? source->times.count : 0);
     p->columns = n + p->structure.is_forced;
-    p->slots = find_min(p->total_times + 1, LATE_SLOTS_MAX);
 }
 
 double late_problem_count_integrations(const struct late_problem *p)
 {
-    return (double)p->columns * ceil((double)p->total_times / (double)(p->slots - 1));
+    return (double)(p->columns * divide_up(p->remainders, LATE_SLOTS_MAX - 1));
+}
+
+double late_problem_count_power_steps(const struct late_problem *p)
+{
+    return (double)p->total_times *
+           (late_problem_is_oscillator(p) ? OSCILLATOR_POWER_STEPS : (double)p->columns);
 }
 
 static struct model *derive_early_model(const struct model *source)
@@ -297,32 +319,82 @@ static bool shares_background(const struct late_problem *p)
     return (uses & USES_PARAMETER) == 0;
 }
 
+/* Counts the pieces of the tables in the rates, of which one period usually passes all. */
+static double count_pieces(const struct model *m)
+{
+    node_id *rate AUTO_FREE = model_list_rates(m, 0);
+    double pieces = 0;
+    FOR_REACHABLE (n, &m->graph, rate, m->state_count)
+        if (m->graph.node[n].op == NODE_TABLE && node_varies(&m->graph, n))
+            pieces = fmax(pieces, (double)m->table[m->graph.node[n].index].pieces);
+    return pieces;
+}
+
+/* Returns the number of periods that take as long as the shortcut. The whole span has its own cost
+ * for each time, which offsets the smaller of the costs of the columns and of the powers. */
 static double count_periods_needed(const struct late_problem *p)
 {
     const bool is_forced = p->early != NULL || p->source->reference != NULL ||
                            p->source->model->first_integrator != FIRST_AUTO;
     const bool is_searched =
         p->finds_period && p->system.model->period == NODE_NONE && !shares_background(p);
-    return PERIODS_PER_COLUMN * late_problem_count_integrations(p) + (is_forced ? FORCED_PERIODS_MIN
-                                                                      : is_searched
-                                                                          ? SEARCHED_PERIODS_MIN
-                                                                          : PERIODS_MIN);
+    const double steps = STEPS_PER_PERIOD + count_pieces(p->system.model);
+    const double setup = is_forced     ? FORCED_PERIODS_MIN
+                         : is_searched ? SEARCHED_PERIODS_MIN
+                                       : SETUP_STEPS / fmax(p->grid_points, LANE_POINTS) / steps;
+    const double periods = setup + fmax(PERIODS_PER_COLUMN * late_problem_count_integrations(p),
+                                        late_problem_count_power_steps(p) / steps);
+    const bool is_chart = p->grid_points >= CHART_POINTS_MIN && steps == STEPS_PER_PERIOD;
+    return is_chart ? fmax(periods, CHART_PERIODS_MAX) : periods;
 }
 
-/* Returns whether some point may span enough periods. */
+/* For a uniform problem. */
+static size_t count_remainders(const struct late_problem *p)
+{
+    const struct expr_node *x = p->system.model->graph.node;
+    const struct expr_node *from = &x[p->node[LATE_FROM]];
+    const struct expr_node *period = &x[p->node[LATE_PERIOD]];
+    const struct period_clock clock = {from->value, from->rounding, period->value, period->rounding,
+                                       true};
+    const node_id *time = p->node + LATE_INITIAL + p->structure.count;
+    struct remainders r = {0};
+    for (size_t k = 0; k < p->time_count; k++)
+        remainders_add_time(&r, &clock, k, x[time[k]].value, x[time[k]].rounding);
+    for (size_t k = p->time_count; k < p->total_times; k++)
+        remainders_add_time(&r, &clock, k, p->source->model->times.value[k - p->time_count], 0);
+    remainders_group(&r);
+    const size_t count = r.count;
+    remainders_fini(&r);
+    return count;
+}
+
+/* Sets the costs for so many remainders. Returns whether they leave a constant span a gain. */
+static bool assume_remainders(struct late_problem *p, size_t count)
+{
+    const struct expr_node *x = p->system.model->graph.node;
+    p->remainders = count;
+    p->slots = find_min(count + 1, LATE_SLOTS_MAX);
+    p->periods_min = count_periods_needed(p);
+    return x[p->node[LATE_LAST]].value - x[p->node[LATE_FROM]].value >=
+           p->periods_min * x[p->node[LATE_PERIOD]].value;
+}
+
+/* Returns whether some point may span enough periods. Times are sorted only if that may help. */
 static bool judge_span(struct late_problem *p)
 {
-    const struct model *m = p->system.model;
-    const struct expr_node *x = m->graph.node;
+    const struct model *source = p->source->model;
     bool is_constant = true;
-    p->periods_min = count_periods_needed(p);
     for (size_t k = 0; k <= LATE_PERIOD; k++)
-        is_constant = is_constant && x[p->node[k]].op == NODE_CONSTANT;
+        is_constant = is_constant && p->system.model->graph.node[p->node[k]].op == NODE_CONSTANT;
     p->is_uniform = is_constant &&
-                    (p->total_times == p->time_count || p->source->model->times.value != NULL) &&
+                    (p->total_times == p->time_count || source->times.value != NULL) &&
                     (!p->finds_period || shares_background(p));
-    return !is_constant || x[p->node[LATE_LAST]].value - x[p->node[LATE_FROM]].value >=
-                               p->periods_min * x[p->node[LATE_PERIOD]].value;
+    p->grid_points = 1;
+    for (size_t j = 0; p->source->axis != NULL && j < source->parameter_count; j++)
+        p->grid_points *= (double)p->source->axis[j].count;
+    if (p->is_uniform && late_problem_merges_times(p))
+        return assume_remainders(p, 1) && assume_remainders(p, count_remainders(p));
+    return assume_remainders(p, p->total_times) || !is_constant;
 }
 
 struct late_problem *late_problem_create(const struct model_problem *source)
@@ -348,12 +420,35 @@ void late_problem_destroy(struct late_problem *p)
 {
     if (p == NULL)
         return;
+    propagation_fini(&p->propagation);
     structure_fini(&p->structure);
     derived_fini(&p->system);
     model_destroy(p->early);
     mem_free(p->node);
     mem_free(p->time);
     mem_free(p);
+}
+
+/* All points of a slice must have the same times. Only the errors of integrated columns are known
+ * to cover a drift. */
+void late_problem_borrow_propagator(struct late_problem *p,
+                                    const struct transition_method *propagator)
+{
+    const struct model_times *times = &p->source->model->times;
+    if (!late_problem_is_oscillator(p) || p->may_drift ||
+        p->source->model->parameter_count > MODEL_PARAMETERS_MAX)
+        return;
+    struct model view = *p->system.model; /* borrows all that it points to */
+    struct buf roots AUTO_FINI = {0};
+    buf_add(&roots, p->node, (LATE_PERIOD + 1) * sizeof *p->node);
+    if (p->total_times > p->time_count && times->node != NULL)
+        buf_add(&roots, times->node, times->count * sizeof *times->node);
+    const node_id *root = (const void *)roots.data;
+    const size_t count = roots.len / sizeof *root;
+    view.period = p->node[LATE_PERIOD];
+    if (node_find_variables(&view.graph, root, count, NODE_OBSERVABLE) == 0)
+        propagation_init(&p->propagation, propagator, p->source, &view,
+                         node_find_variables(&view.graph, root, count, NODE_PARAMETER));
 }
 
 /* ---- the columns ---- */

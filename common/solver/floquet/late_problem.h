@@ -3,6 +3,7 @@
 
 #include "common/model/analysis/structure.h"
 #include "common/solver/floquet/derived.h"
+#include "common/solver/floquet/propagation.h"
 
 /* A model whose trajectory is observed only at given times, and only in states that obey a linear
  * system with a period. That period must be stated or proven, because no search could exclude a
@@ -10,6 +11,9 @@
  * Immutable; transparent. */
 
 enum { LATE_SLOTS_MAX = 16 };
+
+/* Over fewer periods, the whole span is always affordable, and its errors are no larger. */
+constexpr double LATE_FEW_PERIODS = 32;
 
 /* The point nodes. The trace is that of the system's matrix, or 0 if it varies. The initial
  * conditions follow, and then the distinct times of single values. */
@@ -26,9 +30,12 @@ struct late_problem {
     size_t time_count;  /* of single values */
     size_t *time;       /* [observable_count] its number, for those observables */
     size_t total_times; /* with those of the series */
-    /* An integration gives one column at the end of the period, and at slots - 1 other times. */
+    size_t remainders;  /* of those times (remainders.h), as far as that is known in advance */
+    /* An integration gives one column at the end of the period, and at slots - 1 remainders. */
     size_t columns, slots;
     double periods_min; /* fewer are not worth the shortcut */
+    double grid_points;
+    struct propagation propagation;
 
     bool finds_period; /* each point must find or verify it, so its node is only an estimate */
     bool may_drift;    /* the terms have the period only to machine precision */
@@ -46,6 +53,25 @@ static inline bool late_problem_computes(const struct observable *o)
 /* Borrows the problem. Returns owned; or NULL if it is of another kind, or too short. */
 struct late_problem *late_problem_create(const struct model_problem *source);
 void late_problem_destroy(struct late_problem *p);
+
+/* Sets up the propagation if the system qualifies. Borrows the propagator. */
+void late_problem_borrow_propagator(struct late_problem *p,
+                                    const struct transition_method *propagator);
+
+/* Fewer times need only one integration, so their remainders are kept apart. */
+static inline bool late_problem_merges_times(const struct late_problem *p)
+{
+    return p->total_times >= LATE_SLOTS_MAX;
+}
+
+/* Two states that act on each other, without a forcing term. */
+static inline bool late_problem_is_oscillator(const struct late_problem *p)
+{
+    return p->columns == 2 && p->structure.count == 2 && !p->is_reducible;
+}
+
+/* The cost of the powers of one point, in Taylor steps of one solution. */
+double late_problem_count_power_steps(const struct late_problem *p);
 
 /* Of one column over one period, for each point. */
 double late_problem_count_integrations(const struct late_problem *p);

@@ -1,11 +1,13 @@
-/* See late_values.h. The times of a point are taken in *groups*, which fill the slots of the model
- * of the columns. A group has one row of its table for each column. */
+/* See late_values.h. The remainders of a point are taken in *groups*, which fill the slots of the
+ * model of the columns. A group has one row of its table for each column. */
 #include "common/solver/floquet/late_values.h"
 
 #include "common/base/extremes.h"
+#include "common/simd/bits.h"
 #include "common/solver/floquet/fundamental.h"
 #include "common/solver/floquet/late_problem.h"
 #include "common/solver/floquet/power_kernel.h"
+#include "common/solver/floquet/remainders.h"
 #include "common/solver/interpolation/interpolant.h"
 #include "common/solver/method/lockstep.h"
 #include "common/solver/method/point_listener.h"
@@ -13,9 +15,9 @@
 #include "common/solver/method/point_times.h"
 #include <float.h>
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define PERIODS_MAX      1e15
 #define SPAN_PERIODS_MAX 2e6   /* more would exceed the limit on the steps */
 #define PERIOD_ERROR_MIN 1e-14 /* relative; what each period adds, by either way */
 #define LATE_START       16 /* periods from t = 0; each power repeats the rounding of such a time */
@@ -37,15 +39,18 @@
 #define PERIOD_NS 3000 /* of a column, at about ten steps */
 #define POWER_NS  200
 
+/* The errors of each remainder need a pass of the propagator over all earlier ones. With more of
+ * them, integration is cheaper. */
+constexpr size_t PROPAGATED_REMAINDERS_MAX = 256;
+
+/* An integrated period adds at least this relative error to its powers. */
+constexpr double COLUMN_ERROR_MIN = 3e-14;
+
 enum { ROWS_MAX = 2048 };
 
-struct reduced_time {
-    double periods, rest, error;
-};
-
+/* Slot 0 has the period itself, and so have the slots that follow the remainders. */
 struct group {
-    size_t point, first_time;
-    const struct reduced_time *time; /* [slots] slot 0 has the period itself */
+    size_t point, first_remainder, count;
 };
 
 struct late_values {
@@ -59,6 +64,8 @@ struct late_values {
     double *miss;            /* [capacity] the largest relative error; NaN for the whole span */
 
     /* These are made for the first point that needs them. */
+    bool is_set_up;
+    struct propagation_work *propagation;
     struct derived columns;
     struct derived_work direct;
     struct model_problem early; /* for reductions, with the next two */
@@ -74,8 +81,8 @@ struct late_values {
 
     struct point_table *points; /* of the current call */
     struct group *group;
-    struct reduced_time *reduced; /* [groups][slots] */
     size_t group_count;
+    struct remainders remainders;
     struct power_batch *batch;
     size_t lane_point[POWER_LANES], lane_time[POWER_LANES], lane_count;
 };
@@ -122,7 +129,8 @@ static void workspace_destroy(void *workspace)
     mem_free(w->miss);
     mem_free(w->value);
     mem_free(w->group);
-    mem_free(w->reduced);
+    remainders_fini(&w->remainders);
+    propagation_work_destroy(w->propagation);
     mem_free(w->batch);
     mem_free(w);
 }
@@ -162,18 +170,25 @@ static bool set_up_reductions(struct late_values *w)
 static bool set_up(struct late_values *w)
 {
     const struct late_problem *p = w->problem;
-    if (w->columns.model == NULL && late_problem_derive_columns(p, &w->columns) == 0 &&
-        (!p->finds_period || set_up_search(w)) && (p->early == NULL || set_up_reductions(w))) {
-        derived_work_init(&w->direct, &w->columns, w->isa, ROWS_MAX);
-        w->group = mem_alloc(ROWS_MAX / p->columns, sizeof *w->group);
-        w->reduced = mem_alloc(ROWS_MAX / p->columns * p->slots, sizeof *w->reduced);
+    if (!w->is_set_up && (!p->finds_period || set_up_search(w)) &&
+        (p->early == NULL || set_up_reductions(w))) {
         w->batch = mem_alloc_aligned(64, sizeof *w->batch);
-        *w->batch = (struct power_batch){
-            .states = p->structure.count,
-            .order = p->columns,
-            .is_oscillator = p->columns == 2 && p->structure.count == 2 && !p->is_reducible};
+        w->batch->states = p->structure.count;
+        w->batch->order = p->columns;
+        w->batch->is_oscillator = late_problem_is_oscillator(p);
     }
+    w->is_set_up = true;
     return w->batch != NULL;
+}
+
+/* Returns whether the columns can be integrated. */
+static bool set_up_columns(struct late_values *w)
+{
+    if (w->columns.model == NULL && late_problem_derive_columns(w->problem, &w->columns) == 0) {
+        derived_work_init(&w->direct, &w->columns, w->isa, ROWS_MAX);
+        w->group = mem_alloc(ROWS_MAX / w->problem->columns, sizeof *w->group);
+    }
+    return w->group != NULL;
 }
 
 /* The durations of the first row are those of all points. */
@@ -226,7 +241,10 @@ static struct scaled remove_scale(struct scaled x, double exponent, bool is_loga
                                0};
     }
     const int shift = (int)find_greater(find_lesser(exponent, 4000), -4000);
-    const double value = ldexp(x.value, shift), error = ldexp(x.error, shift) + DBL_TRUE_MIN;
+    const bool is_normal = abs(shift) < DBL_MAX_EXP - 1;
+    const double scale = of_bits((uint64_t)(shift + DBL_MAX_EXP - 1) << 52);
+    const double value = is_normal ? x.value * scale : ldexp(x.value, shift);
+    const double error = (is_normal ? x.error * scale : ldexp(x.error, shift)) + DBL_TRUE_MIN;
     return (struct scaled){value, isfinite(value) && error >= 0 ? error : INFINITY, 0};
 }
 
@@ -312,10 +330,10 @@ static inline void load_matrix(const struct late_values *w, const struct point_t
 }
 
 /* Liouville's formula. */
-static void load_determinant(const struct late_values *w, size_t point, double weight)
+static void load_determinant(const struct late_values *w, size_t lane, double weight)
 {
     struct power_batch *b = w->batch;
-    const size_t lane = w->lane_count;
+    const size_t point = w->lane_point[lane];
     const double trace = w->value[LATE_TRACE][point], period = w->value[LATE_PERIOD][point];
     const double shift = 2 * M_LN2 * b->monodromy.exponent[lane],
                  logarithm = trace * period - shift;
@@ -329,25 +347,34 @@ static void load_determinant(const struct late_values *w, size_t point, double w
             : INFINITY;
 }
 
-static void load_lane(struct late_values *w, const struct point_table *rows, size_t group,
-                      size_t slot)
+/* The lane must have its point. */
+static inline void load_start(struct late_values *w, size_t lane, const struct reduced_time *time)
 {
-    const struct late_problem *p = w->problem;
-    const struct group *g = &w->group[group];
-    const size_t lane = w->lane_count;
-    const double weight = p->may_drift ? 1 + DRIFT_PER_PERIOD * g->time[slot].periods : 1;
     struct power_batch *b = w->batch;
-    w->lane_point[lane] = g->point;
-    w->lane_time[lane] = g->first_time + slot - 1;
-    b->periods[lane] = g->time[slot].periods;
-    for (size_t i = 0; i < p->structure.count; i++) {
-        b->value[i][lane] = w->value[LATE_INITIAL + i][g->point];
-        b->error[i][lane] = w->error[LATE_INITIAL + i][g->point];
+    w->lane_time[lane] = time->number;
+    b->periods[lane] = time->periods;
+    for (size_t i = 0; i < b->states; i++) {
+        b->value[i][lane] = w->value[LATE_INITIAL + i][w->lane_point[lane]];
+        b->error[i][lane] = w->error[LATE_INITIAL + i][w->lane_point[lane]];
     }
-    load_matrix(w, rows, group, 0, weight, &b->monodromy);
-    load_matrix(w, rows, group, slot, weight, &b->remainder);
-    load_determinant(w, g->point, weight);
-    w->lane_count++;
+}
+
+static void solve_slot(struct late_values *w, const struct point_table *rows, size_t group,
+                       size_t slot)
+{
+    const struct group *g = &w->group[group];
+    const struct remainder *r = &w->remainders.list[g->first_remainder + slot - 1];
+    for (size_t k = r->first; k < r->first + r->count; k++) {
+        const struct reduced_time *time = &w->remainders.time[k];
+        const double weight = w->problem->may_drift ? 1 + DRIFT_PER_PERIOD * time->periods : 1;
+        w->lane_point[w->lane_count] = g->point;
+        load_start(w, w->lane_count, time);
+        load_matrix(w, rows, group, 0, weight, &w->batch->monodromy);
+        load_matrix(w, rows, group, slot, weight, &w->batch->remainder);
+        load_determinant(w, w->lane_count, weight);
+        if (++w->lane_count == POWER_LANES)
+            run_batch(w);
+    }
 }
 
 static int leave_unsolved(void *workspace, struct point_table *points,
@@ -355,6 +382,14 @@ static int leave_unsolved(void *workspace, struct point_table *points,
 {
     (void)workspace, (void)points, (void)progress;
     return 0;
+}
+
+static struct remainder read_slot(const struct late_values *w, const struct group *g, size_t slot)
+{
+    return slot > 0 && slot <= g->count
+               ? w->remainders.list[g->first_remainder + slot - 1]
+               : (struct remainder){.rest = w->value[LATE_PERIOD][g->point],
+                                    .error = w->error[LATE_PERIOD][g->point]};
 }
 
 static void write_rows(const struct late_values *w, struct point_table *rows)
@@ -371,8 +406,9 @@ static void write_rows(const struct late_values *w, struct point_table *rows)
     }
     for (size_t slot = 0; slot < p->slots; slot++)
         for (size_t k = 0; k < count; k++) {
-            rows->parameter[1 + own + 2 * slot][k] = w->group[k].time[slot].rest;
-            rows->parameter[2 + own + 2 * slot][k] = w->group[k].time[slot].error;
+            const struct remainder r = read_slot(w, &w->group[k], slot);
+            rows->parameter[1 + own + 2 * slot][k] = r.rest;
+            rows->parameter[2 + own + 2 * slot][k] = r.error;
         }
     for (size_t c = 0; c < p->columns; c++) {
         for (size_t k = 0; k < count; k++) {
@@ -389,7 +425,6 @@ static int solve_groups(struct late_values *w, struct point_table *rows,
                         const struct progress *progress)
 {
     const struct point_solver no_solver = {.solve = leave_unsolved};
-    const struct late_problem *p = w->problem;
     const struct progress waiting = progress_waiting(progress);
     if (w->group_count == 0)
         return 0;
@@ -402,12 +437,8 @@ static int solve_groups(struct late_values *w, struct point_table *rows,
                   interpolant_solve(w->interpolant, no_solver, rows, &waiting) != 0)
         return -1;
     for (size_t k = 0; k < w->group_count; k++)
-        for (size_t slot = 1; slot < p->slots && w->group[k].first_time + slot <= p->total_times;
-             slot++) {
-            load_lane(w, rows, k, slot);
-            if (w->lane_count == POWER_LANES)
-                run_batch(w);
-        }
+        for (size_t slot = 1; slot <= w->group[k].count; slot++)
+            solve_slot(w, rows, k, slot);
     run_batch(w);
     w->group_count = 0;
     return 0;
@@ -415,39 +446,23 @@ static int solve_groups(struct late_values *w, struct point_table *rows,
 
 /* ---- points ---- */
 
-/* A time that is out of range gets a rest that is not a number. */
-static struct reduced_time reduce_time(const struct late_values *w, size_t point, size_t time,
-                                       struct variable_values series)
+/* Appends the remainders of a point, and returns the index of the first. */
+static size_t list_remainders(struct late_values *w, size_t point)
 {
     const struct late_problem *p = w->problem;
-    const size_t node = LATE_INITIAL + p->structure.count + time, k = time - p->time_count;
-    const double from = w->value[LATE_FROM][point], period = w->value[LATE_PERIOD][point];
-    const double span = (time < p->time_count ? w->value[node][point] : series.value[k]) - from;
-    const double error = time < p->time_count   ? w->error[node][point]
-                         : series.error != NULL ? series.error[k]
-                                                : 0;
-    if (!(span >= 0 && span <= PERIODS_MAX * period))
-        return (struct reduced_time){0, NAN, 0};
-    const double rest = fmod(span, period), periods = round(span / period);
-    const double distance = fmin(rest, period - rest); /* from the nearest whole period */
-    const double total = error + w->error[LATE_FROM][point] + (from != 0) * 0x1p-53 * span +
-                         periods * w->error[LATE_PERIOD][point];
-    return distance <= total ? (struct reduced_time){periods, 0, total + distance}
-                             : (struct reduced_time){round((span - rest) / period), rest, total};
-}
-
-static void add_group(struct late_values *w, size_t point, size_t first,
-                      struct variable_values series)
-{
-    const struct late_problem *p = w->problem;
-    struct reduced_time *time = w->reduced + w->group_count * p->slots;
-    const bool is_known = p->is_uniform && p->total_times < p->slots && w->group_count > 0;
-    w->group[w->group_count++] = (struct group){point, first, is_known ? w->reduced : time};
-    for (size_t slot = 0; !is_known && slot < p->slots; slot++)
-        time[slot] = slot > 0 && first + slot <= p->total_times
-                         ? reduce_time(w, point, first + slot - 1, series)
-                         : (struct reduced_time){0, w->value[LATE_PERIOD][point],
-                                                 w->error[LATE_PERIOD][point]};
+    const struct period_clock clock = {w->value[LATE_FROM][point], w->error[LATE_FROM][point],
+                                       w->value[LATE_PERIOD][point], w->error[LATE_PERIOD][point],
+                                       late_problem_merges_times(p)};
+    for (size_t k = 0, node = LATE_INITIAL + p->structure.count; k < p->time_count; k++, node++)
+        remainders_add_time(&w->remainders, &clock, k, w->value[node][point],
+                            w->error[node][point]);
+    if (p->total_times > p->time_count) {
+        const struct variable_values series = point_times_get(w->times, 0, w->points, point);
+        for (size_t k = 0; k < p->total_times - p->time_count; k++)
+            remainders_add_time(&w->remainders, &clock, p->time_count + k, series.value[k],
+                                series.error != NULL ? series.error[k] : 0);
+    }
+    return remainders_group(&w->remainders);
 }
 
 static double count_periods(const struct late_values *w, size_t point)
@@ -455,27 +470,167 @@ static double count_periods(const struct late_values *w, size_t point)
     return (w->value[LATE_LAST][point] - w->value[LATE_FROM][point]) / w->value[LATE_PERIOD][point];
 }
 
-/* Solves the open points that have not met the tolerance. */
+static bool needs_solving(const struct late_values *w, const bool *is_open, size_t point)
+{
+    return is_open[point] && !(w->miss[point] <= w->points->model->tolerance);
+}
+
+/* Solves the open points that have not met the tolerance. Interpolation needs a single group. */
 static int solve_points(struct late_values *w, struct point_table *rows, const bool *is_open,
                         const struct progress *progress)
 {
     const struct late_problem *p = w->problem;
+    const struct remainders *r = &w->remainders;
+    remainders_clear(&w->remainders);
     w->group_count = 0;
     for (size_t i = 0; i < w->points->count; i++) {
-        if (!is_open[i] || w->miss[i] <= w->points->model->tolerance)
+        if (!needs_solving(w, is_open, i) || !set_up_columns(w))
             continue;
-        struct variable_values series = {0};
-        if (p->total_times > p->time_count)
-            series = point_times_get(w->times, 0, w->points, i);
+        size_t first = p->is_uniform && r->count > 0 ? 0 : list_remainders(w, i);
+        if (rows == &w->interpolated && r->count >= p->slots)
+            return 0;
         w->miss[i] = 0;
-        for (size_t first = 0; first < p->total_times; first += p->slots - 1) {
-            add_group(w, i, first, series);
+        for (; first < r->count; first += p->slots - 1) {
+            w->group[w->group_count++] =
+                (struct group){i, first, find_min(r->count - first, p->slots - 1)};
             if (w->group_count == ROWS_MAX / p->columns && solve_groups(w, rows, progress) != 0)
                 return -1;
         }
     }
     return solve_groups(w, rows, progress);
 }
+
+/* Sets the period of a point, and writes whether it has one. */
+static int find_period(struct late_values *w, size_t point, bool *has_period,
+                       const struct progress *progress)
+{
+    for (size_t j = 0; j < w->points->model->parameter_count; j++)
+        w->periods.point[j] = w->points->parameter[j][point];
+    if (fundamental_find_periods(&w->periods, 1, progress) != 0)
+        return -1;
+    *has_period = w->periods.failure[0] == NULL;
+    w->value[LATE_PERIOD][point] = w->periods.value[0];
+    w->error[LATE_PERIOD][point] = w->periods.error[0];
+    return 0;
+}
+
+/* ---- matrices from a propagator ---- */
+
+/* The points of a run that need solving. */
+struct open_run {
+    size_t count;
+    size_t position[RUN_LENGTH], point[RUN_LENGTH];
+};
+
+/* Lists the remainders of a run's slice from one of its points, and writes whether it is usable. */
+static int turn_to_slice(struct late_values *w, const struct run *run, size_t point,
+                         bool *has_slice, const struct progress *progress)
+{
+    double parameter[MODEL_PARAMETERS_MAX];
+    double duration[PROPAGATED_REMAINDERS_MAX + 1];
+    double error[PROPAGATED_REMAINDERS_MAX + 1];
+    if (w->problem->finds_period && find_period(w, point, has_slice, progress) != 0)
+        return -1;
+    remainders_clear(&w->remainders);
+    list_remainders(w, point);
+    const struct group all = {point, 0, w->remainders.count};
+    *has_slice = !w->periods.has_local_period && all.count <= PROPAGATED_REMAINDERS_MAX &&
+                 !isnan(w->remainders.list[all.count - 1].rest);
+    if (!*has_slice)
+        return 0;
+    for (size_t j = 0; j < w->points->model->parameter_count; j++)
+        parameter[j] = w->points->parameter[j][point];
+    for (size_t k = 0; k <= all.count; k++) {
+        duration[k] = read_slot(w, &all, k + 1).rest;
+        error[k] = read_slot(w, &all, k + 1).error;
+    }
+    const struct transition_span span = {parameter, duration, error, .count = all.count + 1};
+    *has_slice = propagation_turn(w->propagation, run, &span);
+    return 0;
+}
+
+static void copy_matrix(const struct transition_matrices *from, size_t position,
+                        struct power_matrix *to, size_t lane)
+{
+    for (size_t k = 0; k < 4; k++) {
+        to->value[k][lane] = from->value[k][position];
+        to->error[k][lane] = from->error[k][position];
+    }
+    to->exponent[lane] = from->exponent[position];
+}
+
+/* The lanes keep their points and their matrices for all times of the remainder. */
+static void solve_remainder(struct late_values *w, const struct open_run *run,
+                            const struct transition_matrices matrix[2], const struct remainder *r)
+{
+    for (size_t first = 0; first < run->count; first += POWER_LANES) {
+        const size_t lanes = find_min(run->count - first, POWER_LANES);
+        for (size_t lane = 0; lane < lanes; lane++) {
+            w->lane_point[lane] = run->point[first + lane];
+            copy_matrix(&matrix[0], run->position[first + lane], &w->batch->monodromy, lane);
+            copy_matrix(&matrix[1], run->position[first + lane], &w->batch->remainder, lane);
+            load_determinant(w, lane, 1);
+        }
+        for (size_t k = r->first; k < r->first + r->count; k++) {
+            for (w->lane_count = 0; w->lane_count < lanes; w->lane_count++)
+                load_start(w, w->lane_count, &w->remainders.time[k]);
+            run_batch(w);
+        }
+    }
+}
+
+/* A point that misses the tolerance stays open if integrated columns may do better. */
+static void solve_run(struct late_values *w, const struct run *run, const struct open_run *open,
+                      bool *is_open)
+{
+    struct transition_matrices matrix[2]; /* of the period and of a remainder */
+    for (size_t i = 0; i < open->count; i++)
+        w->miss[open->point[i]] = 0;
+    propagation_solve(w->propagation, run);
+    propagation_read(w->propagation, w->remainders.count, &matrix[0]);
+    for (size_t k = 0; k < w->remainders.count; k++) {
+        propagation_read(w->propagation, k, &matrix[1]);
+        solve_remainder(w, open, matrix, &w->remainders.list[k]);
+    }
+    const double periods = count_periods(w, open->point[0]);
+    for (size_t i = 0; COLUMN_ERROR_MIN * periods > w->points->model->tolerance && i < open->count;
+         i++)
+        is_open[open->point[i]] = !(w->miss[open->point[i]] <= CELL_ERROR * periods);
+}
+
+static int propagate_points(struct late_values *w, bool *is_open, const struct progress *progress)
+{
+    const struct propagation *plan = &w->problem->propagation;
+    if (plan->shared == NULL || !w->points->is_on_grid)
+        return 0;
+    if (w->propagation == NULL)
+        w->propagation = propagation_work_create(plan, w->isa);
+    struct run *runs AUTO_FREE = propagation_list_runs(plan, w->points);
+    size_t slice = SIZE_MAX;
+    bool has_slice = false;
+    for (const struct run *run = runs; run->length > 0; run++) {
+        struct open_run open;
+        open.count = 0;
+        for (size_t i = 0; i < run->length; i++) {
+            open.position[open.count] = i;
+            open.point[open.count] = run->point[i];
+            open.count += run->point[i] != NO_POINT && needs_solving(w, is_open, run->point[i]);
+        }
+        if (open.count == 0)
+            continue;
+        if (run->place.number != slice &&
+            turn_to_slice(w, run, open.point[0], &has_slice, progress) != 0)
+            return -1;
+        slice = run->place.number;
+        if (has_slice)
+            solve_run(w, run, &open, is_open);
+        if (progress_repeat((void *)progress, 0))
+            return -1;
+    }
+    return 0;
+}
+
+/* ---- a table ---- */
 
 static void evaluate_nodes(struct late_values *w)
 {
@@ -505,15 +660,8 @@ static int open_points(struct late_values *w, bool *is_open, const struct progre
     for (size_t i = 0; i < t->count; i++) {
         w->miss[i] = NAN;
         is_open[i] = !t->has_failed[i] && spans_enough(w, i) && set_up(w);
-        if (!is_open[i] || !w->problem->finds_period)
-            continue;
-        for (size_t j = 0; j < t->model->parameter_count; j++)
-            w->periods.point[j] = t->parameter[j][i];
-        if (fundamental_find_periods(&w->periods, 1, progress) != 0)
+        if (is_open[i] && w->problem->finds_period && find_period(w, i, &is_open[i], progress) != 0)
             return -1;
-        is_open[i] = w->periods.failure[0] == NULL;
-        w->value[LATE_PERIOD][i] = w->periods.value[0];
-        w->error[LATE_PERIOD][i] = w->periods.error[0];
     }
     return 0;
 }
@@ -533,8 +681,9 @@ static int solve_reductions(struct late_values *w, const bool *is_open,
 static bool may_interpolate(struct late_values *w)
 {
     const struct late_problem *p = w->problem;
-    if (!w->points->is_on_grid || !p->is_uniform || p->may_drift || p->total_times >= p->slots ||
-        w->batch == NULL || CELL_ERROR * count_periods(w, 0) > w->points->model->tolerance)
+    if (!w->points->is_on_grid || !p->is_uniform || p->may_drift || p->remainders >= p->slots ||
+        w->batch == NULL || CELL_ERROR * count_periods(w, 0) > w->points->model->tolerance ||
+        propagation_beats_plane(&p->propagation, p->grid_points) || !set_up_columns(w))
         return false;
     if (w->chart_model == NULL) {
         w->chart_model = model_copy(w->columns.model);
@@ -555,6 +704,8 @@ static bool needs_whole_span(const struct late_values *w, size_t point)
     const double periods = count_periods(w, point);
     if (!(miss > tolerance))
         return isnan(miss);
+    if (periods < LATE_FEW_PERIODS)
+        return true;
     const bool is_late =
         fabs(w->value[LATE_FROM][point]) > LATE_START * w->value[LATE_PERIOD][point];
     const bool may_succeed =
@@ -576,6 +727,7 @@ static int solve(void *own, struct point_solver next, struct point_table *points
     if (open_points(w, is_open, progress) != 0 ||
         (w->early_shared != NULL && solve_reductions(w, is_open, progress) != 0) ||
         (may_interpolate(w) && solve_points(w, &w->interpolated, is_open, progress) != 0) ||
+        propagate_points(w, is_open, progress) != 0 ||
         solve_points(w, &w->direct.table, is_open, progress) != 0)
         return -1;
     for (size_t i = 0; i < points->count; i++) {
@@ -606,6 +758,11 @@ static void destroy(void *shared)
     late_problem_destroy(shared);
 }
 
+static void borrow_propagator(void *shared, const struct transition_method *propagator)
+{
+    late_problem_borrow_propagator(shared, propagator);
+}
+
 static bool takes_all(const void *shared)
 {
     const struct late_problem *p = shared;
@@ -616,13 +773,16 @@ static bool takes_all(const void *shared)
 static double point_cost_ns(const void *shared)
 {
     const struct late_problem *p = shared;
-    return PERIOD_NS * late_problem_count_integrations(p) + POWER_NS * (double)p->total_times;
+    return (p->propagation.shared != NULL ? propagation_point_cost_ns(&p->propagation)
+                                          : PERIOD_NS * late_problem_count_integrations(p)) +
+           POWER_NS * (double)p->total_times;
 }
 
 const struct shortcut late_values_shortcut = {
     .name = "powers of the monodromy matrix",
     .create = create,
     .destroy = destroy,
+    .borrow_propagator = borrow_propagator,
     .takes_all = takes_all,
     .point_cost_ns = point_cost_ns,
     .workspace_create = workspace_create,

@@ -1,7 +1,9 @@
-/* See method.h. Points that interpolation leaves unsolved are integrated directly. */
+/* See method.h. Points that neither interpolation nor a propagator solves are integrated directly.
+ */
 #include "common/solver/floquet/method.h"
 
 #include "common/solver/floquet/interpolator.h"
+#include "common/solver/floquet/propagated_chart.h"
 #include "common/solver/method/lockstep.h"
 #include "common/solver/method/point_listener.h"
 #include <math.h>
@@ -12,14 +14,16 @@ struct shared {
     struct linear_problem problem;
     struct fundamental fundamental;
     struct chart_plan chart;
+    struct propagation propagation;
 };
 
 struct workspace {
     const struct shared *shared;
     struct fundamental_work fundamental;
     struct findings findings;
-    struct interpolator *interpolator; /* NULL if nothing is interpolated */
-    size_t *index;                     /* [fundamental.capacity] the points of a direct batch */
+    struct interpolator *interpolator;   /* NULL if nothing is interpolated */
+    struct propagated_chart *propagated; /* NULL without a propagator */
+    size_t *index;                       /* [fundamental.capacity] the points of a direct batch */
 };
 
 static bool computes(const struct observable *o)
@@ -34,6 +38,7 @@ static void destroy(void *shared)
     struct shared *s = shared;
     if (s == NULL)
         return;
+    propagation_fini(&s->propagation);
     chart_plan_fini(&s->chart);
     fundamental_fini(&s->fundamental);
     linear_problem_fini(&s->problem);
@@ -88,6 +93,22 @@ static int setup(const struct model_problem *problem, void **shared, struct err 
     return 0;
 }
 
+void floquet_borrow_propagator(void *shared, const struct transition_method *propagator)
+{
+    struct shared *s = shared;
+    propagated_chart_plan(&s->propagation, propagator, &s->fundamental);
+}
+
+/* Interpolation finds multipliers faster than a propagator does. */
+static bool interpolates(const struct shared *s)
+{
+    const struct plane *p = &s->chart.plane;
+    return p->plane_count > 0 &&
+           (s->problem.needs_multipliers || s->problem.needs_quasienergies ||
+            !propagation_beats_plane(&s->propagation,
+                                     (double)p->count[OUTER] * (double)p->count[INNER]));
+}
+
 /* ---- a workspace ---- */
 
 static void *workspace_create(const void *shared, enum isa isa)
@@ -96,8 +117,11 @@ static void *workspace_create(const void *shared, enum isa isa)
     const struct shared *s = w->shared = shared;
     fundamental_work_init(&w->fundamental, &s->fundamental, isa);
     findings_init(&w->findings, &s->problem);
-    if (s->chart.plane.plane_count > 0)
+    if (interpolates(s))
         w->interpolator = interpolator_create(&s->chart, &w->fundamental, &w->findings, isa);
+    if (s->propagation.shared != nullptr)
+        w->propagated =
+            propagated_chart_create(&s->propagation, &w->fundamental, &w->findings, isa);
     w->index = mem_alloc(w->fundamental.capacity, sizeof *w->index);
     return w;
 }
@@ -108,6 +132,7 @@ static void workspace_destroy(void *workspace)
     if (w == NULL)
         return;
     interpolator_destroy(w->interpolator);
+    propagated_chart_destroy(w->propagated);
     findings_fini(&w->findings);
     fundamental_work_fini(&w->fundamental);
     mem_free(w->index);
@@ -150,6 +175,9 @@ static int solve(void *workspace, struct point_table *points, const struct progr
     lockstep_note_separate_work(); /* a point has a solution for each state */
     if (w->interpolator != NULL && points->is_on_grid)
         status = interpolator_solve(w->interpolator, points, is_solved, &progress);
+    if (w->propagated != nullptr && points->is_on_grid && status == 0 &&
+        progress.done < from->done + points->count)
+        status = propagated_chart_solve(w->propagated, points, is_solved, &progress);
     for (size_t i = 0; status == 0 && progress.done < from->done + points->count;) {
         size_t count = 0;
         for (; i < points->count && count < w->fundamental.capacity; i++)
@@ -167,6 +195,8 @@ static double point_cost_ns(const void *shared)
     const struct fundamental *f = &s->fundamental;
     const double n = (double)s->problem.order;
     const double eigen_ns = s->problem.subsystem_count > 0 ? 300 + 35 * n * n * n : 10 * n * n;
+    if (s->propagation.shared != nullptr && !interpolates(s))
+        return propagation_point_cost_ns(&s->propagation);
     double direct_ns = 50;
     if (f->column_count > 0)
         direct_ns += (double)f->column_count *

@@ -9,4 +9,10 @@
  */
 extern const struct method floquet_method;
 
+struct transition_method;
+
+/* Offers the shared data of that method a source of monodromy matrices for its grid, before it has
+ * any workspace. */
+void floquet_borrow_propagator(void *shared, const struct transition_method *propagator);
+
 #endif

@@ -278,7 +278,9 @@ INLINE void raise_normal_form(vector *c, vector ratio, vector periods, vector *e
  *
  * M = h I + K with K^2 = D I. In the basis of x and K x / s, M is C = (h, D/s; s, h). For s^2 = |D|
  * that matrix is normal, however skewed M is, so an error d of C changes C^N by N d / |C| of its
- * norm. Near a double multiplier s stays at |h| / (N + 1), which costs at most a factor of 3. */
+ * norm. Only half of an error of D / s commutes with C, and the effects of the other half form a
+ * geometric series, which is below |C| / s. Near a double multiplier s stays at |h| / (N + 1),
+ * which costs at most a factor of 3. */
 INLINE void run_oscillator(const struct power_batch *b, size_t at, const vector *unit,
                            struct state *y, vector *envelope)
 {
@@ -306,8 +308,10 @@ INLINE void run_oscillator(const struct power_batch *b, size_t at, const vector 
     const vector norm = choose(d.value < 0, root(h * h + s * s), absolute(h) + s);
     const vector size =
         choose(d.value < 0, root(c[0] * c[0] + c[1] * c[1]), absolute(c[0]) + absolute(c[1]));
-    const vector error = choose(s > natural, 3 * size, size) * periods *
-                         ((h_error + d.error / s) / norm + 8 * UNIT_ROUNDOFF);
+    const vector half_error = d.error / (2 * s);
+    const vector error = choose(s > natural, 3 * size, size) *
+                         (periods * ((h_error + half_error) / norm + 8 * UNIT_ROUNDOFF) +
+                          half_error * smaller(periods / norm, 1 / s));
     for (size_t i = 0; i < 2; i++)
         value[i] = load(b->value[i], at) / unit[i];
     y->exponent = exponent + last;

@@ -4,6 +4,7 @@
 #include "common/solver/method/method.h"
 
 struct node_store;
+struct transition_method;
 
 /* A way to compute the observables of a trajectory without integrating its whole span. It stands
  * before the last method of a chain, and passes it the points that it does not take. The members
@@ -13,6 +14,8 @@ struct shortcut {
     /* Borrows the problem. Returns the owned shared state, or NULL if it takes no point. */
     void *(*create)(const struct model_problem *problem);
     void (*destroy)(void *shared);
+    /* Offers it a source of transition matrices, before it has any workspace. */
+    void (*borrow_propagator)(void *shared, const struct transition_method *propagator);
     bool (*takes_all)(const void *shared); /* but for single difficult points */
     double (*point_cost_ns)(const void *shared);
     /* Borrows a store for the nodes of its interpolation. */

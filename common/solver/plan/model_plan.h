@@ -9,6 +9,7 @@
  * any number of threads, each with a model_solver of its own. */
 
 struct model_plan;
+struct transition_method;
 
 /* Borrows the model, and copies the array of its grid's axes, [parameter_count], whose values it
  * borrows. `reference` may be NULL; otherwise it integrates all trajectories. Errors are
@@ -17,6 +18,11 @@ struct model_plan;
                                     const struct method *reference, struct model_plan **out,
                                     struct err *err);
 void model_plan_destroy(struct model_plan *plan);
+
+/* Offers the plan a source of transition matrices for its grid, before it has any solver. The plan
+ * may be NULL. */
+void model_plan_borrow_propagator(struct model_plan *plan,
+                                  const struct transition_method *propagator);
 
 const struct model_problem *model_plan_problem(const struct model_plan *plan);
 

@@ -11,6 +11,9 @@ struct curve_bounds {
 };
 struct curve_bounds bounds_over(const struct drive *d, double t0, double t1);
 
+/* Returns a bound on the radians per unit of time. */
+double bound_rate(const struct drive *d, const struct grid *g, double t0, double t1);
+
 /* The grid as a plan sees it. */
 struct frame {
     const struct drive *drive;

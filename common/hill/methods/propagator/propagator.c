@@ -34,8 +34,7 @@ static double largest(double a, double b)
     return fmax(fabs(a), fabs(b));
 }
 
-/* Returns a bound on the radians per unit of time. */
-static double bound_rate(const struct drive *d, const struct grid *g, double t0, double t1)
+double bound_rate(const struct drive *d, const struct grid *g, double t0, double t1)
 {
     double a = largest(g->a_min, g->a_max), q = largest(g->q_min, g->q_max);
     struct curve_bounds b = bounds_over(d, t0, t1);

@@ -32,7 +32,7 @@ def hash_results():
     job = {"start": {"z": 1, "z'": 0}, "t": 1000, "q": np.linspace(0, 2, 40)}
     for a in np.linspace(-1, 6, 60), [-90000, -300, 27]:
         with warnings.catch_warnings(action="ignore"):
-            output = {"nu": "nu", "F": "lnabs(z(1000))"}
+            output = {"nu": "nu", "mu": "mu", "F": "lnabs(z(1000))"}
             chart = hs.solve("z'' + (a + q*cos(2*t))*z = 0", a=a, output=output, **job)
         for name in output:
             digest.update(chart[name].tobytes() + chart.error[name].tobytes())
@@ -143,6 +143,37 @@ class LateValues(unittest.TestCase):
         with warnings.catch_warnings(action="ignore"):
             direct = hs.solve(QUBIT, t=1000.5, solver="taylor", **job)
         assert_covers(chart, direct["F"], 1e-9, slack=direct.error["F"])
+
+    def test_many_points_take_powers_after_few_periods(self):
+        grid = {"q": np.linspace(0.1, 0.7, 20), "a": np.linspace(0, 1, 20), "output": "z(end)"}
+        job = {"equations": "z'' + 0.01*z' + (a - 2*q*cos(2*t))*z = 0.01*a*q"} | grid
+        job["start"] = {"z": 0.1, "z'": 0}
+        (chart, early), (_, late) = (solve_and_count(**job, t=n * np.pi + 1) for n in (14, 41))
+        self.assertLess(early["taylor"].steps, 1.1 * late["taylor"].steps)
+        direct = hs.solve(**job, t=14 * np.pi + 1, solver="taylor")
+        assert_covers(chart, direct["F"], slack=direct.error["F"])
+
+    def test_a_long_table_takes_powers_after_few_periods(self):
+        x = np.linspace(0, 2, 201)
+        job = {"data": {"W": (x, np.cos(np.pi * x))}, "start": {"x": 1}, "output": "x(end)"}
+        for end in 20, 41:
+            _, work = solve_and_count("x' = k*W(mod(t, 2))*x", **job, k=[0.5], t=end)
+            self.assertLess(work["taylor"].steps, 500)
+
+    def test_times_with_one_remainder_share_an_integration(self):
+        """x = exp(sin(w t) / w) cos(k t). The frequency may differ between the points."""
+        equations = ["x' = cos(w*t)*x + k*v", "v' = cos(w*t)*v - k*x"]
+        job = {"start": {"x": 1, "v": 0}, "k": [0.3], "output": {"F": "x"}}
+        for w, times in (2, np.pi * np.arange(3001)), ([2], np.pi / 3 * np.arange(1501)):
+            chart, work = solve_and_count(equations, **job, w=w, t=times)
+            assert_covers(chart, np.exp(np.sin(2 * times) / 2) * np.cos(0.3 * times), 2e-9)
+            self.assertEqual(work["taylor"].finished, 2)
+
+    def test_an_early_time_keeps_its_digits_beside_a_late_one(self):
+        times = np.pi * np.r_[0:20, 1e7]
+        with warnings.catch_warnings(action="ignore"):
+            chart = hs.solve("x' = cos(2*t)*x", start={"x": 1}, t=times, output={"F": "x"})
+        assert_covers(chart, np.exp(np.sin(2 * times) / 2), np.where(times < 100, 1e-11, 1e-4))
 
     def test_a_chart_is_interpolated_and_does_not_depend_on_its_tiles(self):
         k, c = np.linspace(1, 3, 90), np.linspace(0, 0.002, 70)
