@@ -11,10 +11,9 @@
 
 enum {
     SIDE_MAX = 512,
-    LENGTH_MAX = 4096,   /* if only one axis is interpolated */
-    POINTS_PER_NODE = 4, /* at least */
-    BOUND_NODES = 64,    /* that take as long as a bound */
-    REFIT_NODES = 4096,  /* a cell that can afford them is split for the sake of its polynomial */
+    LENGTH_MAX = 4096,  /* if only one axis is interpolated */
+    BOUND_NODES = 64,   /* that take as long as a bound */
+    REFIT_NODES = 4096, /* a cell that can afford them is split for the sake of its polynomial */
     FIT_BYTES_MAX = 8 << 20,
 };
 
@@ -31,9 +30,9 @@ static void split_cell(struct chart_cells *c, struct cell *cell, size_t d, size_
         cell_tree_split(&c->tree, cell, d, size);
 }
 
-static bool is_affordable(const struct cell *cell, size_t nodes)
+static bool is_affordable(const struct chart_cells *c, const struct cell *cell, size_t nodes)
 {
-    return (double)(nodes * POINTS_PER_NODE) <= cell_count_points(cell);
+    return (double)nodes <= c->plan->node_share * cell_count_points(cell);
 }
 
 /* Whether the errors of the matrix, summed over a row, are within the tolerance at all points. */
@@ -140,7 +139,7 @@ static enum verdict judge_fit(struct chart_cells *c, struct cell *cell, const st
     const bool is_kept =
         c->plan->coefficient_count == 0 ||
         (polynomial_fit_find(&c->fit, f, &polynomial) && !is_spoilt(c, &polynomial, f)) ||
-        !is_affordable(cell, REFIT_NODES);
+        (!is_affordable(c, cell, REFIT_NODES) && !chart_plan_has_rival(c->plan));
     if (is_kept)
         keep_fits(c, cell, &polynomial, f);
     fit_fini(&polynomial);
@@ -159,14 +158,14 @@ static enum verdict fit_cell(struct chart_cells *c, struct cell *cell, int *dire
                                         cell->high[d] / 2 - cell->low[d] / 2};
     }
     plane_write_point(p, cell->origin, corner, point);
-    if (c->resolution.majorant == NULL || !is_affordable(cell, BOUND_NODES))
+    if (c->resolution.majorant == NULL || !is_affordable(c, cell, BOUND_NODES))
         return DO_DIRECTLY;
     if (resolution_find(&c->resolution, point, &f, direction, progress) != 0)
         return WAS_STOPPED;
     const size_t nodes = f.terms[OUTER] * f.terms[INNER];
     if (f.terms[OUTER] > CHEBYSHEV_MAX || f.terms[INNER] > CHEBYSHEV_MAX)
         return DO_SPLIT;
-    if (!is_affordable(cell, nodes))
+    if (!is_affordable(c, cell, nodes))
         return DO_DIRECTLY;
     *direction = cell->count[INNER] <= RUN_LENGTH ? OUTER : *direction;
     const size_t bytes = nodes * p->fields * sizeof(double);
@@ -190,7 +189,7 @@ static int decide_cell(void *cells, struct cell *cell, const struct progress *pr
         return 0;
     }
     const enum verdict verdict = fit_cell(c, cell, &d, progress);
-    if (verdict == DO_SPLIT)
+    if (verdict == DO_SPLIT && !chart_plan_has_rival(c->plan))
         split_cell(c, cell, (size_t)d,
                    d == OUTER && cell->count[d] < CHEBYSHEV_MAX ? CHEBYSHEV_MAX : 2);
     return verdict == WAS_STOPPED ? -1 : 0;

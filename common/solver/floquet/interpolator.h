@@ -17,8 +17,9 @@ struct interpolator *interpolator_create(const struct chart_plan *plan,
 void interpolator_destroy(struct interpolator *w);
 
 /* Sets is_solved[i] for the points that it has solved, and adds their number to progress->done.
- * Returns -1 if the progress callback stopped it. */
+ * Appends those whose fits have missed the tolerance to `missed`, as uint32_t. Returns -1 if the
+ * progress callback stopped it. */
 int interpolator_solve(struct interpolator *w, struct point_table *t, bool *is_solved,
-                       struct progress *progress);
+                       struct buf *missed, struct progress *progress);
 
 #endif

@@ -43,6 +43,11 @@
  * them, integration is cheaper. */
 constexpr size_t PROPAGATED_REMAINDERS_MAX = 256;
 
+/* Interpolating the columns takes as long as integrating this many points, and this share of each
+ * point of the grid. */
+constexpr double INTERPOLATED_NODES = 1000;
+constexpr double INTERPOLATED_SHARE = 0.06;
+
 /* An integrated period adds at least this relative error to its powers. */
 constexpr double COLUMN_ERROR_MIN = 3e-14;
 
@@ -678,12 +683,19 @@ static int solve_reductions(struct late_values *w, const bool *is_open,
     return rc;
 }
 
+static bool prefers_propagator(const struct late_problem *p)
+{
+    const double share = propagation_estimate_share(&p->propagation);
+    return p->propagation.shared != NULL &&
+           (share < INTERPOLATED_SHARE || share * p->grid_points < INTERPOLATED_NODES);
+}
+
 static bool may_interpolate(struct late_values *w)
 {
     const struct late_problem *p = w->problem;
     if (!w->points->is_on_grid || !p->is_uniform || p->may_drift || p->remainders >= p->slots ||
         w->batch == NULL || CELL_ERROR * count_periods(w, 0) > w->points->model->tolerance ||
-        propagation_beats_plane(&p->propagation, p->grid_points) || !set_up_columns(w))
+        prefers_propagator(p) || !set_up_columns(w))
         return false;
     if (w->chart_model == NULL) {
         w->chart_model = model_copy(w->columns.model);

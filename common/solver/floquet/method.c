@@ -97,16 +97,8 @@ void floquet_borrow_propagator(void *shared, const struct transition_method *pro
 {
     struct shared *s = shared;
     propagated_chart_plan(&s->propagation, propagator, &s->fundamental);
-}
-
-/* Interpolation finds multipliers faster than a propagator does. */
-static bool interpolates(const struct shared *s)
-{
-    const struct plane *p = &s->chart.plane;
-    return p->plane_count > 0 &&
-           (s->problem.needs_multipliers || s->problem.needs_quasienergies ||
-            !propagation_beats_plane(&s->propagation,
-                                     (double)p->count[OUTER] * (double)p->count[INNER]));
+    if (s->propagation.shared != nullptr)
+        chart_plan_compete(&s->chart, propagation_estimate_share(&s->propagation));
 }
 
 /* ---- a workspace ---- */
@@ -117,7 +109,7 @@ static void *workspace_create(const void *shared, enum isa isa)
     const struct shared *s = w->shared = shared;
     fundamental_work_init(&w->fundamental, &s->fundamental, isa);
     findings_init(&w->findings, &s->problem);
-    if (interpolates(s))
+    if (s->chart.plane.plane_count > 0)
         w->interpolator = interpolator_create(&s->chart, &w->fundamental, &w->findings, isa);
     if (s->propagation.shared != nullptr)
         w->propagated =
@@ -166,6 +158,27 @@ static int solve_directly(struct workspace *w, struct point_table *t, size_t cou
     return 0;
 }
 
+/* The few points that a fit has missed would not repay the setup of their slices. */
+static int solve_on_grid(struct workspace *w, struct point_table *t, bool *is_solved,
+                         struct progress *progress)
+{
+    const size_t end = progress->done + t->count;
+    struct buf missed AUTO_FINI = {0};
+    if (w->interpolator != NULL &&
+        interpolator_solve(w->interpolator, t, is_solved, &missed, progress) != 0)
+        return -1;
+    const uint32_t *point = (const void *)missed.data;
+    const size_t count = missed.len / sizeof *point;
+    if (w->propagated == nullptr || progress->done + count == end)
+        return 0;
+    for (size_t k = 0; k < count; k++)
+        is_solved[point[k]] = true;
+    const int status = propagated_chart_solve(w->propagated, t, is_solved, progress);
+    for (size_t k = 0; k < count; k++)
+        is_solved[point[k]] = false;
+    return status;
+}
+
 static int solve(void *workspace, struct point_table *points, const struct progress *from)
 {
     struct workspace *w = workspace;
@@ -173,11 +186,8 @@ static int solve(void *workspace, struct point_table *points, const struct progr
     bool *is_solved AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_solved);
     int status = 0;
     lockstep_note_separate_work(); /* a point has a solution for each state */
-    if (w->interpolator != NULL && points->is_on_grid)
-        status = interpolator_solve(w->interpolator, points, is_solved, &progress);
-    if (w->propagated != nullptr && points->is_on_grid && status == 0 &&
-        progress.done < from->done + points->count)
-        status = propagated_chart_solve(w->propagated, points, is_solved, &progress);
+    if (points->is_on_grid)
+        status = solve_on_grid(w, points, is_solved, &progress);
     for (size_t i = 0; status == 0 && progress.done < from->done + points->count;) {
         size_t count = 0;
         for (; i < points->count && count < w->fundamental.capacity; i++)
@@ -195,7 +205,7 @@ static double point_cost_ns(const void *shared)
     const struct fundamental *f = &s->fundamental;
     const double n = (double)s->problem.order;
     const double eigen_ns = s->problem.subsystem_count > 0 ? 300 + 35 * n * n * n : 10 * n * n;
-    if (s->propagation.shared != nullptr && !interpolates(s))
+    if (chart_plan_has_rival(&s->chart))
         return propagation_point_cost_ns(&s->propagation);
     double direct_ns = 50;
     if (f->column_count > 0)

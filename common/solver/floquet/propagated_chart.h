@@ -20,7 +20,8 @@ struct propagated_chart *propagated_chart_create(const struct propagation *p,
                                                  struct findings *findings, enum isa isa);
 void propagated_chart_destroy(struct propagated_chart *w);
 
-/* As interpolator_solve. It passes over the points that are solved already. */
+/* Passes over the points with is_solved[i]. Sets that for those that it has solved, and adds their
+ * number to progress->done. Returns -1 if the progress callback stopped it. */
 [[nodiscard]] int propagated_chart_solve(struct propagated_chart *w, struct point_table *t,
                                          bool *is_solved, struct progress *progress);
 

@@ -9,11 +9,10 @@ static_assert(RUN_LENGTH == LANES);
  * new slice replaces the last one, so the earlier ones keep serving. */
 constexpr size_t KEPT_BYTES_MAX = 16 << 20;
 
-/* A slice with this many points costs little more than its points do. */
-constexpr double LARGE_SLICE_POINTS = 2000;
-
-/* A smaller slice is set up too often if an interpolated plane has this many times its points. */
-constexpr double PLANE_RATIO_MIN = 8;
+/* The setup of a slice takes as long as integrating this many points, and each of its points as
+ * long as this share of one. */
+constexpr double SLICE_POINTS = 128;
+constexpr double POINT_SHARE = 1.0 / 400;
 
 /* These are the usual times for the setup of a slice, and for each of its points. */
 constexpr double SLICE_NS = 3e5;
@@ -58,11 +57,9 @@ static double count_slice_points(const struct propagation *p)
     return (double)p->plane.count[OUTER] * (double)p->plane.count[INNER];
 }
 
-bool propagation_beats_plane(const struct propagation *p, double points)
+double propagation_estimate_share(const struct propagation *p)
 {
-    const double slice = count_slice_points(p);
-    return p->shared != nullptr &&
-           (slice >= LARGE_SLICE_POINTS || points < PLANE_RATIO_MIN * slice);
+    return p->shared != nullptr ? POINT_SHARE + SLICE_POINTS / count_slice_points(p) : 1;
 }
 
 double propagation_point_cost_ns(const struct propagation *p)

@@ -20,8 +20,8 @@ void propagation_init(struct propagation *p, const struct transition_method *met
                       const struct model_problem *problem, const struct model *m, uint64_t fixed);
 void propagation_fini(struct propagation *p);
 
-/* Whether there is a source, and it costs less than interpolating planes of so many points. */
-bool propagation_beats_plane(const struct propagation *p, double points);
+/* Returns the cost of a point with its part of the setup, relative to that of its integration. */
+double propagation_estimate_share(const struct propagation *p);
 
 /* A typical time for a source that exists. For reports only. */
 double propagation_point_cost_ns(const struct propagation *p);

@@ -84,6 +84,16 @@ class PropagatedCharts(unittest.TestCase):
                 self.compare(equation, data=table, **axes)
                 self.compare(MATHIEU, **axes)
 
+    def test_interpolation_and_the_propagator_share_a_large_chart(self):
+        job = {"q": linspace(0, 3, 520), "a": linspace(-4, 5, 600), "output": "mu"}
+        equation = "z'' + 0.1*z' + (a + q*cos(t))*z = 0"
+        chart, work = solve_and_count(equation, **job)
+        self.assertLess(work["taylor"].finished, 3000)
+        sample = {name: job[name][::23] for name in "qa"}
+        direct = hs.solve(equation, solver="point", **job | sample)
+        result = chart["mu"][::23, ::23], chart.error["mu"][::23, ::23]
+        assert_covers(result, direct["mu"], 1e-9, slack=direct.error["mu"])
+
     def test_multipliers(self):
         output = {"m": "re(multiplier[0])", "e": "quasienergy[1]"}
         self.compare(MATHIEU, q=linspace(0.1, 2, 9), a=linspace(0.3, 5, 15), output=output)
