@@ -148,7 +148,8 @@ static void ticks_linear(const struct scale *range, size_t most, struct ticks *o
     double fine = step / parts;
     double largest = fmax(fabs(lo), fabs(hi));
     double first = ceil(lo / fine - 1e-6), last = floor(hi / fine + 1e-6);
-    if (last - first >= TICKS_MAX)
+    /* In a range of a few rounding errors, the ticks could not be counted. */
+    if (last - first >= TICKS_MAX || fmax(-first, last) >= 0x1p53)
         return;
     for (double k = first; k <= last; k++) {
         bool minor = fmod(k, parts) != 0;

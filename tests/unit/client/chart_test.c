@@ -76,6 +76,14 @@ static void ticks_of_an_index_are_integers(void **state)
     }
 }
 
+static void a_range_of_rounding_errors_has_no_ticks(void **state)
+{
+    (void)state;
+    struct ticks t;
+    ticks_make(&(struct scale){.lo = -0.050000000000000086, .hi = -0.04999999999999998}, 8, &t);
+    assert_int_equal(t.count, 0);
+}
+
 /* Whatever the range: some ticks, all inside, not too many, labels that read back. */
 static void ticks_of_any_range(void **state)
 {
@@ -488,6 +496,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ticks_are_round),
         cmocka_unit_test(ticks_of_an_index_are_integers),
+        cmocka_unit_test(a_range_of_rounding_errors_has_no_ticks),
         cmocka_unit_test(ticks_of_any_range),
         cmocka_unit_test(scales_go_there_and_back),
         cmocka_unit_test(cells_meet_half_way),
