@@ -64,7 +64,7 @@ static void destroy(void *shared)
 }
 
 /* The copy observes only mu, so its oscillator is its whole linear part. The caller knows the
- * period, so the form need not find one. */
+ * period, so the form gets a substitute, which equals that of no table. */
 static struct model *copy_equations(const struct model *source)
 {
     struct observable mu = observable_of(OBSERVE_MU);
@@ -75,7 +75,7 @@ static struct model *copy_equations(const struct model *source)
     view.has_free_background = false;
     struct model *m = model_copy(&view);
     if (m->period == NODE_NONE)
-        m->period = node_constant(&m->graph, 1);
+        m->period = node_rounded(&m->graph, 1, 1);
     return m;
 }
 
