@@ -86,7 +86,7 @@ void hidden_names_check_outputs(struct job_reader *r, const struct json *output)
     for (const struct model_text *o = all->list; o < all->list + all->count; o++)
         for (size_t i = 0; i < sizeof results / sizeof *results; i++) {
             const char *name = results[i];
-            if (strcmp(o->text, name) != 0 || job_get_waiver(r->job) != WAIVER_NONE ||
+            if (strcmp(o->text, name) != 0 || job_get_waiver(r->job) >= WAIVER_PARTIAL ||
                 !is_parameter(r, name) || !job_has_builtin_output(r->job, name))
                 continue;
             err_hint(job_refuse_ambiguous(r, o->origin != NULL ? o->origin : output,

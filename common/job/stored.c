@@ -11,6 +11,7 @@ void job_set_stored(struct job *job, const struct job_stored *from)
 {
     struct job_stored *copy = mem_alloc(1, sizeof *copy);
     *copy = (struct job_stored){
+        .format = from->format,
         .text = from->text != NULL ? mem_strdup(from->text) : NULL,
         .has_drive_file = from->has_drive_file,
         .read_only = from->read_only,

@@ -12,6 +12,7 @@ struct job_read_only {
 /* What a job keeps if common/migration has read it from an earlier format. The job itself is the
  * translation. Its files are checked against the bytes that were stored, which never change. */
 struct job_stored {
+    unsigned format;     /* in which it was written */
     char *text;          /* of its job.json; NULL unless the job comes from stored results */
     struct buf document; /* as its broker holds it; empty if only the text was read */
     bool has_drive_file; /* its folder may have the file w.npy */

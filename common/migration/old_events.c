@@ -2,6 +2,7 @@
 #include "common/migration/old_events.h"
 
 #include "common/job/parameter_table.h"
+#include "common/job/stored.h"
 #include "common/job/system.h"
 #include "common/model/analysis/preconditions.h"
 #include "common/model/analysis/start_rule.h"
@@ -125,8 +126,9 @@ static bool may_average_sticking(const struct job *job)
                              (m->graph.node[n].uses & USES_STATE) != 0);
 }
 
-bool old_events_may_lose_points(const struct job *job, bool is_first_format)
+bool old_events_may_lose_points(const struct job *job, unsigned format)
 {
+    const bool is_first_format = format == 1;
     const struct job *base = parameter_table_base(job);
     const struct model *m = base->model;
     const struct model *results = m->search != NULL ? m->search->stage[SEARCH_RESULTS] : m;
@@ -135,7 +137,7 @@ bool old_events_may_lose_points(const struct job *job, bool is_first_format)
         may = may || may_violate(job, m->search->stage[k]);
     for (const struct model_event *e = results->event; e < results->event + results->event_count;
          e++)
-        may = may || (!e->stops && may_be_nonzero(job, results, e->start.is_ambiguous));
+        may = may || (format <= 2 && !e->stops && may_be_nonzero(job, results, e->start.is_ambiguous));
     return may;
 }
 
@@ -179,7 +181,7 @@ static bool has_events(const struct json *member)
 
 struct json_out *old_events_state_starts(const struct json *member, const struct job *old)
 {
-    if (!has_events(member))
+    if (!has_events(member) || old->format > 2)
         return NULL;
     struct model *m = model_copy(find_start(old));
     const struct json *changed = json_first(member);
@@ -215,7 +217,8 @@ struct json_out *old_events_state_schedules(const struct json *member, const str
 struct model_event_text *old_events_adopt_waiting(const struct job *stored, const struct job *job)
 {
     struct model_event_text *event = mem_copy(stored->events, stored->event_count, sizeof *event);
-    const bool is_comparable = stored->stored != NULL && stored->event_count == job->event_count;
+    const bool is_comparable = stored->stored != NULL && stored->stored->format <= 2 &&
+                               stored->event_count == job->event_count;
     for (size_t k = 0; is_comparable && k < job->event_count; k++) {
         const char *choice = job->events[k].at_start;
         if (!event[k].stops && event[k].at_start == NULL && choice != NULL &&

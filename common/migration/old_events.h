@@ -9,8 +9,9 @@
  * such a stop ended the integration, an event before the initial time was omitted, and a window was
  * cut to the time span. The mean of a condition that stuck on its threshold had a finite error. */
 
-/* Whether a job that has been read in today's format may fail at a point that had a value. */
-bool old_events_may_lose_points(const struct job *job, bool is_first_format);
+/* Whether a job that has been read in today's format may fail at a point that had a value in an
+ * earlier one. */
+bool old_events_may_lose_points(const struct job *job, unsigned format);
 
 /* Both return an owned copy of the member "events", or NULL if a member needs no change. The first
  * states "at_start" wherever today's rule may decide otherwise on the grid of `old`, which is the
@@ -19,7 +20,7 @@ struct json_out *old_events_state_starts(const struct json *member, const struct
 struct json_out *old_events_state_schedules(const struct json *member, const struct job *old);
 
 /* Returns an owned, shallow copy of the events of a stored job, for a comparison with another job.
- * All resets of an earlier format wait, so they get the key that says so if the other job has it.
+ * All resets of formats 1 and 2 wait, so they get the key that says so if the other job has it.
  */
 struct model_event_text *old_events_adopt_waiting(const struct job *stored, const struct job *job);
 

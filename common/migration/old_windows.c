@@ -2,13 +2,9 @@
 #include "common/migration/old_windows.h"
 
 #include "common/expr/parser.h"
-#include "common/job/parameter_table.h"
-#include "common/model/search.h"
 #include <string.h>
 
 enum { REFERENCES_MAX = 16 }; /* from a name to another one; a stored job has no circle of them */
-
-/* ---- conditions that were numbers ---- */
 
 static const char *const defining_keys[] = {"let", "output"};
 
@@ -150,30 +146,4 @@ struct json_out *old_windows_state_meaning(const struct json *member, const stru
     if (!has_changed)
         json_print(out, false, &text); /* which destroys it */
     return has_changed ? out : NULL;
-}
-
-/* ---- cuts ---- */
-
-/* Counts the postconditions and the extended windows of a model and its stages. A drive without a
- * known period counts too. */
-static size_t count_rules(const struct model *m)
-{
-    size_t count = m->postcondition_count;
-    for (size_t i = 0; i < m->observable_count; i++)
-        count += m->observable[i].passes_final_time;
-    if (m->search != NULL && m->search->carry.keeps_phase) {
-        const struct model *setup = m->search->stage[SEARCH_SETUP];
-        const node_id fault = setup->output[m->search->at.handover - m->search->at.unknown].node;
-        count += ANY_REACHABLE(n, &setup->graph, &fault, 1,
-                               node_is(&setup->graph, n, HANDOVER_UNKNOWN_PERIOD));
-    }
-    for (size_t k = 0; m->search != NULL && k < SEARCH_STAGES; k++)
-        count += m->search->stage[k] != NULL ? count_rules(m->search->stage[k]) : 0;
-    return count;
-}
-
-bool old_windows_may_differ(const struct job *today, const struct job *old)
-{
-    return count_rules(parameter_table_base(today)->model) >
-           count_rules(parameter_table_base(old)->model);
 }

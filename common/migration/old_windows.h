@@ -4,15 +4,11 @@
 #include "common/job/job.h"
 #include "common/json/json.h"
 
-/* Up to format 2, the second argument of max or min was a window only if it was a bare comparison,
- * and the time span cut most windows silently. */
+/* Up to format 2, the second argument of max or min was a window only if it was a bare comparison.
+ */
 
 /* Returns an owned copy of a member of a job, in which max(x, (t > 1)) is fmax(x, (t > 1)); or NULL
  * if the member has no such call. */
 struct json_out *old_windows_state_meaning(const struct json *member, const struct job *old);
-
-/* Whether today's rule for cuts may fail a point of a job, or extend one of its windows. `old` is
- * the same job in its own format. */
-bool old_windows_may_differ(const struct job *today, const struct job *old);
 
 #endif

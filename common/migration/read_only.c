@@ -54,6 +54,8 @@ static bool has_symmetric_start(const struct model *m, unsigned format)
 struct job_read_only read_only_find_cause(const struct job *job)
 {
     const struct model *m = parameter_table_base(job)->model;
+    if (job->format > 2)
+        return (struct job_read_only){0};
     if (has_stability_of_newton(m))
         return (struct job_read_only){
             "\"steady\" chose its solution by another rule",

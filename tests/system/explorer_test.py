@@ -750,7 +750,7 @@ class Editing(Screen):
         job = {"equations": lines, "let": {"c": 0.1}, "k": 2, "start": {"x": [0.5, 1], "x'": 0}, "t": 1, "output": ["max(x)"]}
         self.explore(job, *TINY)
         self.assertEqual(self.fields(), [*lines, "c = 0.1", "k = 2", "initial x = [0.5, 1]", "initial x' = 0", "t = 1"])
-        self.assertEqual(self.job(), {"format": 3} | job)
+        self.assertEqual(self.job(), {"format": 4} | job)
         self.write_formula("equations[0]", lines[0])
         self.write_formula("equations[1]", "V(u) = -k*u")
         self.slide("c", "Home")
@@ -873,7 +873,7 @@ class Editing(Screen):
     @on_request
     def test_an_edit_cannot_make_a_job_read_only(self):
         self.explore(DECAY, *TINY)
-        self.rewrite('"format": 3', '"format": 2')
+        self.rewrite('"format": 4', '"format": 2')
         self.rewrite('"x": 0', '"x": 1, "x\'": 0')
         self.write_formula("equations", "x'' = -a*x - where(x' == 0, 2, 1)*b*sign(x')")
         self.assertIn('remove "format"', self.text("wrong"))

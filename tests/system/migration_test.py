@@ -58,7 +58,7 @@ class UsersFiles(Commands):
             self.assertEqual(read_arrays(self.path(f"format{number}"))["F"].round(8).tolist(), expected)
 
     def test_an_unknown_format_is_refused(self):
-        self.assertIn("the format 4 is unknown", self.run_alone("check", self.write_job(driven(format=4)), code=8).stderr)
+        self.assertIn("the format 5 is unknown", self.run_alone("check", self.write_job(driven(format=5)), code=8).stderr)
 
     def test_a_copy_of_an_old_job_is_refused_only_if_its_meaning_has_changed(self):
         copy = json.loads((self.unpack("0.11.0-defaults") / "runs/three-times/job.json").read_text())
@@ -75,13 +75,13 @@ class NewResults(Commands):
         self.run_alone("run", self.write_job(driven(**SMALL)), "-o", "out")
         self.broker()
         number = self.submit(driven(**SMALL))
-        self.assertEqual([self.read_job(folder)["format"] for folder in ("out", f"data/jobs/{number}")], [3, 3])
+        self.assertEqual([self.read_job(folder)["format"] for folder in ("out", f"data/jobs/{number}")], [4, 4])
 
     def test_the_page_states_it(self):
         page = self.run_alone("explore", self.write_job(driven(**SMALL)), "-o", "-", code=None)
         if "built without" in page.stderr:
             self.skipTest("built without support for web pages")
-        self.assertRegex(page.stdout, r'>{\s*"format": 3,\s*"name": "driven mode"')
+        self.assertRegex(page.stdout, r'>{\s*"format": 4,\s*"name": "driven mode"')
 
 
 class StoredResults(Commands):
@@ -94,12 +94,12 @@ class StoredResults(Commands):
         self.run_alone("run", str(self.runs / "late-start/job.json"), f"a={old['a'][2]}", "-o", "out")
         new = read_arrays(self.path("out"))
         assert_within_errors(old["F"][:, 2:3], old["F.error"][:, 2:3], new["F"], new["F.error"], "F")
-        self.assertEqual((self.read_job("out")["format"], "z" in self.read_job("out")), (3, False))
+        self.assertEqual((self.read_job("out")["format"], "z" in self.read_job("out")), (4, False))
 
     def test_a_submitted_job_is_the_translation(self):
         self.broker()
         number = self.client("submit", str(self.runs / "ddz/job.json")).stdout.strip()
-        self.assertEqual(self.read_job(f"data/jobs/{number}")["format"], 3)
+        self.assertEqual(self.read_job(f"data/jobs/{number}")["format"], 4)
         refusal = self.client("submit", str(self.runs / "few-knots/job.json"), code=8)
         self.assertIn(UNSOLVABLE["few-knots"], refusal.stderr)
 

@@ -70,7 +70,7 @@ class Noise(House):
         """Releases up to 0.8.0 stored 1,024 paths for a job file that states none, and stated no format."""
         self.solve(job | {"noise": {"ito": "xi", "paths": 1024}}, "old")
         folder = Path(self.path("old/.hillsweep"))
-        replace_in_copy(folder / "copies/1.job", b'"format": 3,', b" " * 12)
+        replace_in_copy(folder / "copies/1.job", b'"format": 4,', b" " * 12)
         for file in *folder.glob("hillsweep.db*"), folder / "manifest":
             file.unlink()
         self.local("verify", "old")  # restores the database and job.json from the copy

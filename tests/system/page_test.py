@@ -301,7 +301,7 @@ class Whole:
                                           "|| document.getElementById('field.let.w').getAttribute('aria-invalid')"), "true")
         self.write_formula("let.w", "-2*(cos(2*t) + 0.3*cos(4*t))")
         self.assertEqual(self.text("wrong"), "")
-        edited = {"format": 3, "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}}
+        edited = {"format": 4, "let": {"w": "-2*(cos(2*t) + 0.3*cos(4*t))"}}
         self.assertEqual(self.job(), job | edited)
         self.check_values(self.job())
 
@@ -348,7 +348,7 @@ class Whole:
     def test_a_job_keeps_its_format(self: Any) -> None:
         """Format 1 has no translation where it keeps an old meaning, so the page's job is set directly."""
         self.explore(example("strutt"))
-        self.assertEqual(self.job()["format"], 3)
+        self.assertEqual(self.job()["format"], 4)
         with open(self.path("job.html")) as f:
             head, tag, rest = f.read().partition('id="job">')
         with open(self.path("old.html"), "w") as f:

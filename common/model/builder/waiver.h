@@ -5,8 +5,11 @@
  * so that results that were stored with that meaning can be read and completed. */
 enum model_waiver {
     WAIVER_NONE,
-    /* Averages, counts and extrema cut their windows to the time span, `end` needs no span, and a
-     * parameter may hide a built-in output. A factor e is Euler's number. */
+    /* A reset that sets flags waits like any other, the prime of a function ignores its jumps, a
+     * pulse is on at rest, and "carry" hands over a state that drifts. */
+    WAIVER_MINOR,
+    /* Also, averages, counts and extrema cut their windows to the time span, `end` needs no span,
+     * and a parameter may hide a built-in output. A factor e is Euler's number. */
     WAIVER_PARTIAL,
     WAIVER_FULL, /* no job is ambiguous */
 };

@@ -235,7 +235,7 @@ static void check_cut(struct builder *b, struct expr_word w, enum window_need ne
     if (node_is(&m->graph, cut, 0))
         return;
     o->passes_final_time =
-        b->d->waiver == WAIVER_NONE && may_extend(m, need, bound[!far], bound[far]);
+        b->d->waiver < WAIVER_PARTIAL && may_extend(m, need, bound[!far], bound[far]);
     if (o->passes_final_time)
         return;
     const node_id matters =

@@ -376,11 +376,11 @@ class OldMeaning(Case):
 
     def test_events_state_it(self) -> None:
         bolus = BOLUS | {"events": low(), "grid": {"dose": [20, 50]}}
-        self.check_old([0, 10 * np.log(2)], bolus, "end", 3)
+        self.check_old([0, 10 * np.log(2)], bolus, "end", 4)
         early = {"dose": {"at": "T", "set": {"c": 1}}}
         job = {"equations": "c' = 0", "start": {"c": 0}, "t": [1, 2], "events": early}
-        self.check_old(0, job | {"let": {"T": 0}}, "c(end)", 3)
-        self.check_old([0, 1], job | {"grid": {"T": [0, 1.5]}}, "c(end)", 3)
+        self.check_old(0, job | {"let": {"T": 0}}, "c(end)", 4)
+        self.check_old([0, 1], job | {"grid": {"T": [0, 1.5]}}, "c(end)", 4)
 
     def test_an_unambiguous_job_stays_as_it_is(self) -> None:
         job = BOLUS | {"events": low(), "grid": {"dose": [30, 50]}, "output": "end"}
@@ -401,8 +401,8 @@ class OldMeaning(Case):
         self.check_old(12, job, "integral(x, t < 24)", 1)
         self.check_old([6, 12], job | {"grid": {"T": [6, 24]}}, "integral(x, t < T)", 1)
         self.check_old([1, 1], job | {"grid": {"c": [1, 2]}}, "x(1)", 1)
-        self.check_old(7, job | {"let": {"y": 1, "D": "5*y", "f(y)": "y + D"}}, "f(2)", 3)
-        self.check_old(K, DECAY | {"grid": {"k": K.tolist()}}, "max(x(1), k)", 3)
+        self.check_old(7, job | {"let": {"y": 1, "D": "5*y", "f(y)": "y + D"}}, "f(2)", 4)
+        self.check_old(K, DECAY | {"grid": {"k": K.tolist()}}, "max(x(1), k)", 4)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Jobs of format 1 keep their old meaning, or are refused. The package writes format 3."""
+"""Jobs of format 1 keep their old meaning, or are refused. The package writes format 4."""
 
 import json
 import pickle
@@ -139,7 +139,7 @@ class Migration(unittest.TestCase):
             with self.subTest(name):
                 chart = hs.solve(OLD | old | {"format": 1})
                 assert_agree(chart, hs.solve(NEW | new))
-                self.assertEqual((chart.job["format"], "z" in chart.job), (3, False))
+                self.assertEqual((chart.job["format"], "z" in chart.job), (4, False))
 
     def test_jobs_without_a_translation_open_and_are_refused(self):
         for name, (old, cause) in REFUSED.items():
@@ -203,7 +203,7 @@ class Migration(unittest.TestCase):
         is_stored = before["status"] != 0
         np.testing.assert_array_equal(chart["F"][is_stored], before["F"][is_stored])
         self.assertTrue(chart.status.all())
-        self.assertEqual((chart.job["format"], (half / "job.json").read_text()), (3, text))
+        self.assertEqual((chart.job["format"], (half / "job.json").read_text()), (4, text))
 
     def test_a_changed_default_is_stated_or_keeps_the_format(self):
         unpacked = self.unpack("0.11.0-defaults")
@@ -212,7 +212,7 @@ class Migration(unittest.TestCase):
                 with self.subTest(kind=kind, folder=folder):
                     text = json.dumps(hs.load(unpacked / folder / kind).job)
                     self.assertIn(words, text)
-                    self.assertEqual(text.count('"format": 3'), "format" not in words)
+                    self.assertEqual(text.count('"format": 4'), "format" not in words)
 
     @unittest.skipUnless(sys.platform == "linux", "the command hillsweep needs Linux")
     def test_a_users_file_continues_a_folder_only_with_the_same_meaning(self):
@@ -246,11 +246,11 @@ class Migration(unittest.TestCase):
         chart = hs.solve(NEW)
         chart.save(self.folder / "chart")
         chart.save(self.folder / "chart.nc")
-        self.assertEqual(chart.job, {"format": 3} | NEW)
+        self.assertEqual(chart.job, {"format": 4} | NEW)
         self.assertEqual(json.loads((self.folder / "chart/job.json").read_text()), chart.job)
         self.assertEqual(json.loads(chart.to_xarray().attrs["job"]), chart.job)
         self.assertEqual(pickle.loads(pickle.dumps(chart)).job, chart.job)
-        self.assertIn(b'"format": 3', pickle.dumps(hs.plan(NEW)))
+        self.assertIn(b'"format": 4', pickle.dumps(hs.plan(NEW)))
 
 
 if __name__ == "__main__":

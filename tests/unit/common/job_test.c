@@ -237,7 +237,7 @@ static void text_is_canonical(void **state)
     assert_string_equal(
         text,
         "{\n"
-        "  \"format\": 3,\n"
+        "  \"format\": 4,\n"
         "  \"name\": \"driven mode\",\n"
         "  \"equations\": [\"y'' + (1 + 0.3*cos(1.7*t))*y = 0\", \"z'' + (a + q*y)*z = 0\"],\n"
         "  \"start\": {\"y\": 1, \"y'\": 0, \"z\": 1, \"z'\": 0},\n"

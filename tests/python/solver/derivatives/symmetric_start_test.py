@@ -119,14 +119,14 @@ class Exact(unittest.TestCase):
         job["output"] = {"F": "x(1) - y(1)", "G": "lyapunov"}
         with self.assertRaisesRegex(hs.JobError, "read-only"):
             hs.solve(job | {"start": {"x": "a", "y": "a"}})
-        self.assertEqual(hs.solve(job | {"start": {"x": "a", "y": 0}}).job["format"], 3)
+        self.assertEqual(hs.solve(job | {"start": {"x": "a", "y": 0}}).job["format"], 4)
 
     def test_a_delay_equation_of_format_2(self):
         job = {"format": 2, "equations": ["x' = -y(t - 1)", "y' = -x(t - 1)"], "t": 1}
         job["output"] = {"F": "lyapunov"}
         with self.assertRaisesRegex(hs.JobError, "read-only"):
             hs.solve(job | {"start": {"x": 1, "y": 1}})
-        self.assertEqual(hs.solve(job | {"start": {"x": 1, "y": 2}}).job["format"], 3)
+        self.assertEqual(hs.solve(job | {"start": {"x": 1, "y": 2}}).job["format"], 4)
 
     def test_a_swept_start_beside_a_zero(self):
         job = {"start": {"x": "a", "x'": 0}, "t": 500, "a": np.linspace(0.2, 3, 8)}
