@@ -69,6 +69,19 @@ static bool took_condition(const struct json *root, struct expr_word w)
            is_condition(root, expr_skip_argument(p.at + 1) + 1, 0);
 }
 
+/* Whether the job may have a name of its own with this spelling, which would hide a function. */
+static bool may_hide(const struct json *v, const char *name)
+{
+    if (json_type(v) == JSON_STRING)
+        return expr_mentions(json_string(v), name);
+    bool may = false;
+    if (json_type(v) == JSON_OBJECT || json_type(v) == JSON_ARRAY)
+        for (const struct json *m = json_first(v); m != NULL; m = json_next(m))
+            may |= (json_type(v) == JSON_OBJECT && expr_mentions(json_key(m), name)) ||
+                   may_hide(m, name);
+    return may;
+}
+
 static bool rename_calls(const struct json *root, const char *text, struct buf *out)
 {
     bool has_changed = false;
@@ -76,7 +89,8 @@ static bool rename_calls(const struct json *root, const char *text, struct buf *
         const struct expr_word w = expr_word_at(at);
         const size_t len = w.len > 0 ? w.len : 1;
         if (took_condition(root, w)) {
-            buf_str(out, "f");
+            const char *name = expr_word_is(w, "max") ? "fmax" : "fmin";
+            buf_str(out, may_hide(root, name) ? "np.f" : "f");
             has_changed = true;
         }
         buf_add(out, at, len);

@@ -97,6 +97,11 @@ class Spellings(Case):
                 assert_allclose(chart["F"], [0, 0.25, 1, 2])
                 assert_array_equal(hs.solve(chart.job)["F"], chart["F"])
 
+    def test_a_constant_does_not_hide_the_translation(self) -> None:
+        job = RAMP | {"t": [0, 0.25, 0.5, 2], "format": 2, "let": {"fmax": 2}}
+        chart = hs.solve(job | {"output": {"F": "fmax*max(x, (t > 0.3))"}})
+        assert_allclose(chart["F"], [0, 0.5, 2, 4])
+
     def test_a_definition_of_the_equations_needs_no_translation(self) -> None:
         let = {"u": "max(0.25, (t > 1))"}
         job = RAMP | {"equations": "x' = u", "let": let, "format": 2, "output": "x(3)"}
