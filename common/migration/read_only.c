@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/job/parameter_table.h"
+#include "common/migration/old_events.h"
 #include "common/model/delay.h"
 #include "common/model/search.h"
 #include <math.h>
@@ -54,6 +55,10 @@ static bool has_symmetric_start(const struct model *m, unsigned format)
 struct job_read_only read_only_find_cause(const struct job *job)
 {
     const struct model *m = parameter_table_base(job)->model;
+    if (old_events_start_unevenly(job))
+        return (struct job_read_only){
+            "an event that holds at the start followed another rule",
+            "a relay then switches there, and a rounding error does not decide"};
     if (job->format > 2)
         return (struct job_read_only){0};
     if (has_stability_of_newton(m))

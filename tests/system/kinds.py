@@ -22,11 +22,12 @@ UNSOLVABLE = {
     "oscillating-stability": "another rule",
     "static-friction": "a case for v == 0",
     "three-branches": "a case for v == 0",
+    "pump-both-ways": "followed another rule",
 }
 
-# The other kinds of release 0.12 whose text now has another meaning, or is refused.
+# The other kinds of releases 0.12 and 0.13 whose text now has another meaning, or is refused.
 CHANGED = {"cold-room", "spike-at-start", "overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane", "hidden-output",
-           "cut-mean", "window-as-number", "end-without-span"}
+           "cut-mean", "window-as-number", "end-without-span", "pump-waits"}
 
 
 def unpack(archive, parent):

@@ -13,6 +13,7 @@ from kinds import ARCHIVES, CHANGED, FIXTURES, UNSOLVABLE, assert_same_results, 
 from peer import SOLVER
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
+RESCUED = {"launch"}  # its release failed some of the points that are left, which now get values
 
 
 class Kinds(House):
@@ -43,7 +44,7 @@ class Kinds(House):
             self.assertIn(UNSOLVABLE[kind], self.client(*continuation, code=8, broker=False).stderr)
             self.assertEqual(read_folder(half), begun)
             return
-        self.client(*continuation, code=code, broker=False)
+        self.client(*continuation, code=0 if kind in RESCUED else code, broker=False)
         self.assertEqual(read_folder(half)["job.json"], files["job.json"])
         self.assert_continued(kind, before, read_arrays(half), expected)
         self.assert_undamaged(half, broker=False)
@@ -81,6 +82,15 @@ class Kinds(House):
             before = read_arrays(half)
             self.client("run", self.write_job(job, "waits.json"), "-o", str(half), "-j", "1", broker=False)
             self.assert_continued(kind, before, read_arrays(half), read_arrays(folder / f"runs/{kind}"))
+
+    def test_a_read_only_job_of_format_3_is_solved_without_that_key(self):
+        folder, kinds = unpack(FIXTURES / "kinds-0.13.0-relays.tar.xz", self.folder)
+        for kind in UNSOLVABLE.keys() & kinds:
+            job = json.loads((folder / f"runs/{kind}/job.json").read_text())
+            self.assertIn('remove "format"', self.client("check", self.write_job(job, "copy.json"), code=8, broker=False).stderr)
+            del job["format"]
+            self.client("run", self.write_job(job, "copy.json"), "-o", kind, broker=False)
+            self.assertTrue((abs(read_arrays(self.path(kind))["F"] - read_arrays(folder / f"runs/{kind}")["F"]) > 0.01).any())
 
     def test_no_command_solves_a_read_only_job(self):
         folder = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.folder)[0]
@@ -124,7 +134,7 @@ class Kinds(House):
                     self.assertIn(UNSOLVABLE[kind], self.client("wait", half, code=1).stderr)
                     numpy.testing.assert_equal(read_arrays(paths[half]), before[kind])
                 else:
-                    self.client("wait", half, code=3 if jobs[kind]["points_failed"] else 0)
+                    self.client("wait", half, code=3 if jobs[kind]["points_failed"] and kind not in RESCUED else 0)
                     self.assert_continued(kind, before[kind], read_arrays(paths[half]), read_arrays(paths[kind]))
                 self.assert_undamaged(kind)
                 self.assert_undamaged(half)

@@ -4,6 +4,7 @@
 
 #include "common/model/delay.h"
 #include "common/model/noise.h"
+#include <string.h>
 
 /* Euler steps show the direction of motion. The first only passes the initial time, and takes the
  * states off 0. The others have a share of the span, and matter only for a start at rest. */
@@ -14,16 +15,36 @@ enum { EULER_STEPS = 3 };
 #define STEP_NODES_SHARE                                                                           \
     0.125 /* of the limit: each step copies the rates, so a large model has none */
 
+/* The terms of a margin may each have a few rounding errors of this relative size. */
+constexpr double TERM_ROUNDING = 0x1p-50;
+
+/* A constant with a larger error has been folded from a jump or a pole, and counts as exact. */
+constexpr double CONSTANT_ROUNDING_MAX = 0x1p-30;
+
+/* Cancellation is sought among this many levels of operations, which limits the nodes it needs. */
+constexpr int ROUNDING_DEPTH = 6;
+
+/* Each comparison that may start on its threshold costs an evaluation of the rates for each Euler
+ * step. In a larger network, the strict ones are therefore taken as exact. */
+constexpr size_t ROUNDED_PARTS_MAX = 32;
+
+/* Two gradients are parallel if the square of their cosine exceeds this number. */
+constexpr double PARALLEL = 1 - 1e-9;
+
 /* An *instant* is an array with a point node for each state, and then one for the time. */
 struct rule {
     struct model *model;
     struct expr_graph *graph;
+    unsigned clauses;
     node_id zero, one;
     node_id direction, span;    /* of the integration; its length */
     node_id *initial, *dosed;   /* instants */
     node_id *moved;             /* [EULER_STEPS] instants, or NULL until they are needed */
     node_id *margin;            /* [event_count] at the initial instant */
+    node_id *rounding;          /* [event_count] of that margin; see bound_rounding */
+    node_id *motion;            /* [event_count] see find_motion; NULL until it is needed */
     bool *is_read, *is_changed; /* [state_count] by the dynamics; by events or noise */
+    bool *sets_back;            /* [event_count] a flag of the event that is being judged */
 };
 
 /* A truth value for one comparison of a condition. */
@@ -164,31 +185,83 @@ static void take_euler_steps(struct rule *r)
     }
 }
 
+/* All parts are treated together, because each substitution passes over the whole graph. */
+static void compute_motions(struct rule *r)
+{
+    struct model *m = r->model;
+    const size_t count = m->event_count;
+    node_id *rate AUTO_FREE = mem_alloc(count, sizeof *rate);
+    take_euler_steps(r);
+    for (size_t j = 0; j < count; j++)
+        rate[j] = m->event[j].is_scheduled
+                      ? r->zero
+                      : model_find_rate(m, insert_history(m, m->event[j].condition));
+    r->motion = mem_alloc(count, sizeof *r->motion);
+    for (size_t k = 0; k < EULER_STEPS; k++) {
+        node_id *later AUTO_FREE = mem_copy(rate, count, sizeof *later);
+        insert_all(m, r->moved + k * (m->state_count + 1), later, count);
+        for (size_t j = 0; j < count; j++)
+            r->motion[j] =
+                k > 0 ? node_where(r->graph, r->motion[j], r->motion[j], later[j]) : later[j];
+    }
+}
+
 /* Returns a node that is positive if the margin rises, and 0 if it rests. Noise and random events
  * do not count. */
 static node_id find_motion(struct rule *r, const struct model_event *part)
 {
-    struct model *m = r->model;
-    if (r->moved == NULL)
-        take_euler_steps(r);
-    const node_id rate = model_find_rate(m, insert_history(m, part->condition));
-    node_id motion = insert(m, r->moved, rate);
-    for (size_t k = 1; k < EULER_STEPS; k++)
-        motion = node_where(r->graph, motion, motion,
-                            insert(m, r->moved + k * (m->state_count + 1), rate));
-    return node_mul(r->graph, r->direction, motion);
+    if (r->motion == NULL)
+        compute_motions(r);
+    return node_mul(r->graph, r->direction, r->motion[part - r->model->event]);
 }
 
 static node_id is_noisy(struct rule *r, const struct model_event *part)
 {
     struct model *m = r->model;
     node_id is = r->zero;
+    if (m->noise == NULL)
+        return is;
     bool *is_tested AUTO_FREE = mem_alloc(m->state_count + 1, sizeof *is_tested);
     node_mark_variables(r->graph, &part->condition, 1, NODE_STATE, is_tested);
-    for (size_t k = 0; m->noise != NULL && k < m->noise->term_count; k++)
+    for (size_t k = 0; k < m->noise->term_count; k++)
         if (is_tested[m->noise->term[k].state])
             is = either(r, insert(m, r->dosed, m->noise->term[k].factor), is);
     return is;
+}
+
+/* ---- rounding errors ---- */
+
+static node_id scale(struct expr_graph *g, node_id bound, node_id factor)
+{
+    return node_mul(g, bound, node_call(g, NODE_ABS, factor));
+}
+
+/* Returns a bound on the error that cancellation leaves in a node at the start. An error that is
+ * relative to the node itself cannot change its sign, and is omitted. */
+static node_id bound_rounding(const struct rule *r, node_id n, int depth)
+{
+    struct expr_graph *g = r->graph;
+    const struct expr_node x = g->node[n];
+    const node_id unit = node_constant(g, TERM_ROUNDING);
+    if (x.op == NODE_CONSTANT)
+        return node_constant(g, x.rounding < CONSTANT_ROUNDING_MAX ? x.rounding : 0);
+    if (x.op == NODE_STATE)
+        return bound_rounding(r, r->initial[x.index], ROUNDING_DEPTH);
+    if (x.op == NODE_SIN || x.op == NODE_COS)
+        return scale(g, unit, x.a);
+    if (x.op == NODE_LOG)
+        return unit;
+    const bool is_sum = x.op == NODE_ADD || x.op == NODE_SUB, is_product = x.op == NODE_MUL;
+    if (depth == 0 ||
+        !(is_sum || is_product || x.op == NODE_DIV || x.op == NODE_NEG || x.op == NODE_ABS))
+        return r->zero;
+    const node_id a = bound_rounding(r, x.a, depth - 1);
+    if (!is_sum && !is_product)
+        return x.op == NODE_DIV && a != r->zero ? node_div(g, a, node_call(g, NODE_ABS, x.b)) : a;
+    const node_id b = bound_rounding(r, x.b, depth - 1);
+    const node_id first = is_sum ? node_add(g, a, scale(g, unit, x.a)) : scale(g, a, x.b);
+    const node_id second = is_sum ? node_add(g, b, scale(g, unit, x.b)) : scale(g, b, x.a);
+    return node_add(g, first, second);
 }
 
 /* ---- tests of one comparison ---- */
@@ -219,18 +292,35 @@ static node_id holds_after_doses(struct rule *r, const struct model_event *part)
     return compare(r, part, find_dosed_margin(r, part));
 }
 
-/* Returns 1 or -1 if the solution moves from the threshold into or out of the comparison, and
- * otherwise 0. Noise takes it inside at once. */
+static node_id is_off_threshold(const struct rule *r, const struct model_event *part)
+{
+    const node_id bound = r->rounding[part - r->model->event];
+    const node_id distance = node_call(r->graph, NODE_ABS, get_initial_margin(r, part));
+    return is_positive(r->graph, node_sub(r->graph, distance, bound));
+}
+
+/* For a comparison that holds, returns 1 or -1 if the solution moves from the threshold into or out
+ * of it, and otherwise 0. Noise takes it inside at once. */
 static node_id find_passage(struct rule *r, const struct model_event *part)
 {
     struct expr_graph *g = r->graph;
-    const node_id is_off = differ(r, get_initial_margin(r, part), r->zero);
-    if (!part->includes_zero || is_off == r->one)
+    const node_id is_off = is_off_threshold(r, part);
+    if ((!part->includes_zero && r->rounding[part - r->model->event] == r->zero) ||
+        is_off == r->one)
         return r->zero;
     const node_id drift = node_where(g, is_noisy(r, part), r->one, find_motion(r, part));
-    const node_id jump = find_dosed_margin(r, part);
+    const node_id margin = get_initial_margin(r, part), dosed = find_dosed_margin(r, part);
+    const node_id jump = dosed != margin ? node_sub(g, dosed, margin) : r->zero;
     return node_where(g, is_off, r->zero,
                       node_call(g, NODE_SIGN, node_where(g, jump, jump, drift)));
+}
+
+/* A strict comparison is false on its threshold. */
+static node_id holds_without_rounding(struct rule *r, const struct model_event *part)
+{
+    const node_id passage = part->includes_zero ? r->zero : find_passage(r, part);
+    return passage == r->zero ? holds_initially(r, part)
+                              : both(r, holds_initially(r, part), negate(r, passage));
 }
 
 static node_id holds_just_before(struct rule *r, const struct model_event *part)
@@ -250,15 +340,36 @@ static bool is_timed(const struct rule *r, const struct model_event *part)
     return (r->graph->node[part->condition].uses & USES_STATE) == 0;
 }
 
-/* Whether the solution is not on its way out of the comparison. A lone comparison need not hold,
- * so that the result also serves the other paths of a random start. */
+/* A lone comparison need not hold, so that the result also serves the other paths of a random
+ * start. */
+static node_id is_inside(struct rule *r, const struct model_event *part)
+{
+    return model_is_compound(part) ? holds_initially(r, part) : r->one;
+}
+
+/* Whether the solution is not on its way out of the comparison. */
 static node_id stays(struct rule *r, const struct model_event *part)
 {
-    const node_id is_inside = model_is_compound(part) ? holds_initially(r, part) : r->one;
     if (is_timed(r, part))
-        return is_inside;
+        return is_inside(r, part);
     const node_id falls = is_positive(r->graph, node_neg(r->graph, find_motion(r, part)));
-    return both(r, is_inside, negate(r, falls));
+    return both(r, is_inside(r, part), negate(r, falls));
+}
+
+/* The gradients are compared once the solution has moved, because they may vanish at the start. */
+static node_id stays_or_is_relay(struct rule *r, const struct model_event *part)
+{
+    struct model *m = r->model;
+    const node_id does_stay = stays(r, part);
+    if ((r->clauses & START_RELAYS) == 0 || is_timed(r, part) || does_stay == r->one)
+        return does_stay;
+    node_id is_relay = r->zero;
+    for (size_t k = 0; k < m->event_count; k++)
+        if (r->sets_back[k])
+            is_relay = either(
+                r, start_rule_find_opposition(m, part->condition, m->event[k].condition), is_relay);
+    is_relay = insert(m, r->moved + (EULER_STEPS - 1) * (m->state_count + 1), is_relay);
+    return node_where(r->graph, is_relay, is_inside(r, part), does_stay);
 }
 
 /* ---- comparisons that cannot become true again ---- */
@@ -379,7 +490,7 @@ struct effect {
     node_id changes;   /* anything but counters and records */
     node_id clears;    /* it makes its condition false */
     node_id is_switch; /* it only sets flags to constants */
-    bool is_undone;    /* another event gives one of these flags another value */
+    bool is_undone;    /* another event gives one of these flags another value; see `sets_back` */
 };
 
 static bool acts_with(const struct model_event *e, const struct model_event *other)
@@ -388,12 +499,16 @@ static bool acts_with(const struct model_event *e, const struct model_event *oth
                           other->start.choice == AT_START_RULE);
 }
 
-static bool is_undone(const struct model *m, const struct model_event *e, size_t state)
+/* Notes the events that give a state another value than e does. Returns whether there are any. */
+static bool mark_setting_back(const struct rule *r, const struct model_event *e, size_t state)
 {
-    for (const struct model_event *x = m->event; x < m->event + m->event_count; x++)
-        if (model_find_reset(x, state) != NODE_NONE && x->reset[state] != e->reset[state])
-            return true;
-    return false;
+    bool has_any = false;
+    for (size_t k = 0; k < r->model->event_count; k++) {
+        const node_id value = model_find_reset(&r->model->event[k], state);
+        if (value != NODE_NONE && value != e->reset[state])
+            has_any = r->sets_back[k] = true;
+    }
+    return has_any;
 }
 
 /* A population whose rate is 0, because only random events change it, is no flag. */
@@ -421,7 +536,7 @@ static void add_changes(const struct rule *r, const struct model_event *e, const
         const node_id changes = differ(r, after[i], r->initial[i]);
         effect->changes = either(r, changes, effect->changes);
         if (is_flag)
-            effect->is_undone |= is_undone(m, e, i);
+            effect->is_undone |= mark_setting_back(r, e, i);
         else
             effect->is_switch = both(r, negate(r, changes), effect->is_switch);
     }
@@ -435,6 +550,7 @@ static struct effect find_effect(struct rule *r, const struct model_event *e)
     node_id *after AUTO_FREE = create_instant(m, m->times.from);
     bool *is_tested AUTO_FREE = mem_alloc(m->state_count + 1, sizeof *is_tested);
     node_mark_variables(r->graph, &truth, 1, NODE_STATE, is_tested);
+    memset(r->sets_back, 0, m->event_count * sizeof *r->sets_back);
     for (size_t k = 0; k < m->event_count; k = m->event[k].end)
         apply_reset(r, &m->event[k], acts_with(e, &m->event[k]) ? r->one : r->zero, after);
     for (size_t k = 0; k < m->event_count; k = m->event[k].end)
@@ -451,7 +567,31 @@ static struct effect find_effect(struct rule *r, const struct model_event *e)
 /* The first of these that holds decides. If none does, the event is ambiguous. */
 struct verdict {
     node_id waits, occurs;
+    node_id demand; /* the value of `is_ambiguous` in that case */
 };
+
+static node_id moves_further_in(struct rule *r, const struct model_event *e)
+{
+    node_id rises = r->zero;
+    for (const struct model_event *part = e; part < r->model->event + e->end; part++) {
+        const node_id motion = is_timed(r, part) ? r->zero : find_motion(r, part);
+        rises = either(r, both(r, holds_initially(r, part), is_positive(r->graph, motion)), rises);
+    }
+    return both(r, rises, join(r, e, stays));
+}
+
+/* A switch that nothing sets back must not wait for a second wave, as a lockdown would. */
+static node_id find_demand(struct rule *r, const struct model_event *e, const struct effect *effect)
+{
+    struct expr_graph *g = r->graph;
+    const node_id must_leave = node_constant(g, START_MUST_LEAVE);
+    if (effect->is_switch == r->zero || !start_rule_is_discrete(r->model, e))
+        return must_leave;
+    const node_id fails = effect->is_undone ? r->zero : moves_further_in(r, e);
+    const node_id must_occur = node_constant(g, START_MUST_OCCUR);
+    return node_where(g, effect->is_switch,
+                      node_where(g, fails, node_constant(g, START_FAILS), must_occur), must_leave);
+}
 
 static struct verdict judge_reset(struct rule *r, const struct model_event *e)
 {
@@ -464,8 +604,10 @@ static struct verdict judge_reset(struct rule *r, const struct model_event *e)
     const bool is_clock = reads_only_time && is_repeated;
     const node_id acts = both(r, effect.changes, is_clock ? effect.is_switch : r->one);
     const bool may_switch = effect.is_switch != r->zero && (reads_only_time || effect.is_undone);
-    const node_id switches = may_switch ? both(r, effect.is_switch, join(r, e, stays)) : r->zero;
-    return (struct verdict){negate(r, acts), either(r, effect.clears, switches)};
+    const node_id switches =
+        may_switch ? both(r, effect.is_switch, join(r, e, stays_or_is_relay)) : r->zero;
+    const node_id occurs = either(r, effect.clears, switches);
+    return (struct verdict){negate(r, acts), occurs, find_demand(r, e, &effect)};
 }
 
 /* Whether the solution touches a threshold at rest, and the reset sets its velocity. */
@@ -481,9 +623,8 @@ static node_id grazes(struct rule *r, const struct model_event *e)
         for (size_t i = 0; i < m->state_count; i++)
             is_steered |= is_velocity[i] && e->reset[i] != NODE_NONE;
         if (is_steered) {
-            const node_id is_off =
-                either(r, get_initial_margin(r, part), insert(m, r->dosed, rate));
-            is = either(r, is, negate(r, is_off));
+            const node_id is_off = is_off_threshold(r, part);
+            is = either(r, is, negate(r, either(r, is_off, insert(m, r->dosed, rate))));
         }
     }
     return is;
@@ -493,8 +634,9 @@ static void judge_event(struct rule *r, const struct model_event *e, struct even
 {
     const node_id is_true = join(r, e, holds_initially);
     const node_id remains = join(r, e, holds_after_doses);
-    struct verdict v = e->stops ? (struct verdict){r->zero, join(r, e, holds_for_the_last_time)}
-                                : judge_reset(r, e);
+    struct verdict v = e->stops
+                           ? (struct verdict){r->zero, join(r, e, holds_for_the_last_time), r->one}
+                           : judge_reset(r, e);
     v.waits = either(r, v.waits, s->follows_dose ? negate(r, remains) : r->zero);
     const node_id before = join(r, e, holds_just_before), after = join(r, e, holds_just_after);
     if (after != is_true)
@@ -503,12 +645,16 @@ static void judge_event(struct rule *r, const struct model_event *e, struct even
         /* The bounce of a ball at rest changes nothing, but the ball must not sink unnoticed. */
         const node_id enters = both(r, is_true, negate(r, before));
         const node_id sinks = e->stops ? r->zero : both(r, enters, both(r, v.waits, grazes(r, e)));
-        v.waits = both(r, negate(r, sinks), v.waits);
+        const node_id is_certain = join(r, e, holds_without_rounding);
+        const node_id crosses = is_certain != is_true
+                                    ? both(r, both(r, after, remains), negate(r, is_certain))
+                                    : r->zero;
+        v.waits = both(r, negate(r, either(r, crosses, sinks)), v.waits);
         v.occurs = either(r, v.occurs, both(r, negate(r, sinks), enters));
     }
     /* An ambiguous stop matters in the trials of a search, and on the paths of a random start. */
     s->occurs = both(r, negate(r, v.waits), e->stops && !s->follows_dose ? r->one : v.occurs);
-    s->is_ambiguous = both(r, is_true, negate(r, either(r, v.waits, v.occurs)));
+    s->is_ambiguous = both(r, both(r, is_true, negate(r, either(r, v.waits, v.occurs))), v.demand);
 }
 
 static void decide_event(struct rule *r, struct model_event *e)
@@ -537,8 +683,9 @@ static void find_uses(struct rule *r)
     const struct model *m = r->model;
     const size_t n = m->state_count;
     struct buf roots AUTO_FINI = {0};
-    r->is_read = mem_alloc(2 * n + 1, sizeof *r->is_read);
+    r->is_read = mem_alloc(2 * n + m->event_count, sizeof *r->is_read);
     r->is_changed = r->is_read + n;
+    r->sets_back = r->is_changed + n;
     for (size_t i = 0; i < n; i++)
         buf_add(&roots, &m->state[i].rhs, sizeof(node_id));
     for (size_t k = 0; m->noise != NULL && k < m->noise->term_count; k++) {
@@ -574,32 +721,37 @@ static bool is_known(const struct model *m, node_id node)
     return node != NODE_NONE && (m->graph.node[node].uses & USES_OBSERVABLE) == 0;
 }
 
-static void decide_events(struct model *m)
+static void decide_events(struct model *m, unsigned clauses)
 {
     struct expr_graph *g = &m->graph;
-    struct rule r = {m, g, .zero = node_constant(g, 0), .one = node_constant(g, 1)};
+    struct rule r = {m, g, clauses, .zero = node_constant(g, 0), .one = node_constant(g, 1)};
     const node_id span =
         is_known(m, m->times.to) ? node_sub(g, m->times.to, m->times.from) : r.zero;
     r.span = node_call(g, NODE_ABS, span);
     r.direction = node_where(g, is_positive(g, node_neg(g, span)), node_constant(g, -1), r.one);
     r.initial = create_instant(m, m->times.from);
-    r.margin = mem_alloc(m->event_count, sizeof *r.margin);
-    for (size_t k = 0; k < m->event_count; k++)
+    r.margin = mem_alloc(2 * m->event_count, sizeof *r.margin);
+    r.rounding = r.margin + m->event_count;
+    for (size_t k = 0; k < m->event_count; k++) {
+        const bool is_rounded = (clauses & START_ROUNDING) != 0 && !m->event[k].is_scheduled &&
+                                (m->event[k].includes_zero || m->event_count <= ROUNDED_PARTS_MAX);
         r.margin[k] = m->event[k].condition;
-    insert_all(m, r.initial, r.margin, m->event_count);
+        r.rounding[k] = is_rounded ? bound_rounding(&r, r.margin[k], ROUNDING_DEPTH) : r.zero;
+    }
+    insert_all(m, r.initial, r.margin, 2 * m->event_count);
     give_doses(&r);
     find_uses(&r);
     for (struct model_event *e = m->event; e < m->event + m->event_count; e = m->event + e->end)
         if (!e->is_scheduled && e->start.choice != AT_START_WAIT)
             decide_event(&r, e);
-    void *const arrays[] = {r.dosed != r.initial ? r.dosed : NULL, r.initial, r.moved, r.margin,
-                            r.is_read};
+    void *const arrays[] = {
+        r.dosed != r.initial ? r.dosed : NULL, r.initial, r.moved, r.margin, r.motion, r.is_read};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
 }
 
 /* A start that is missing, or found numerically, leaves the defaults. */
-void start_rule_apply(struct model *m)
+void start_rule_apply(struct model *m, unsigned clauses)
 {
     bool has_conditions = false, has_start = is_known(m, m->times.from);
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
@@ -607,7 +759,7 @@ void start_rule_apply(struct model *m)
     for (size_t i = 0; i < m->state_count; i++)
         has_start &= is_known(m, m->state[i].initial);
     if (has_conditions && has_start)
-        decide_events(m);
+        decide_events(m, clauses);
 }
 
 void start_rule_restrict(struct model *m, node_id is_start)
@@ -629,6 +781,33 @@ node_id start_rule_find_truth(struct model *m, const struct model_event *e)
     struct expr_graph *g = &m->graph;
     return join(&(struct rule){m, g, .zero = node_constant(g, 0), .one = node_constant(g, 1)}, e,
                 holds);
+}
+
+node_id start_rule_find_opposition(struct model *m, node_id first, node_id second)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id zero = node_constant(g, 0), one = node_constant(g, 1);
+    node_id margin[] = {first, second}, square[] = {zero, zero}, product = zero, slope[2];
+    delay_neglect(g, margin, 2);
+    FOR_REACHABLE (n, g, margin, 2) {
+        if (g->node[n].op != NODE_STATE || node_is(g, m->state[g->node[n].index].rhs, 0))
+            continue;
+        node_differentiate(g, margin, 2, &n, &one, 1, slope);
+        product = node_add(g, product, node_mul(g, slope[0], slope[1]));
+        for (size_t k = 0; k < 2; k++)
+            square[k] = node_add(g, square[k], node_mul(g, slope[k], slope[k]));
+    }
+    const node_id limit =
+        node_mul(g, node_constant(g, PARALLEL), node_mul(g, square[0], square[1]));
+    return is_positive(g, node_sub(g, scale(g, node_neg(g, product), product), limit));
+}
+
+bool start_rule_is_discrete(const struct model *m, const struct model_event *e)
+{
+    for (size_t i = 0; e->reset != NULL && i < m->state_count; i++)
+        if (e->reset[i] != NODE_NONE && !node_is(&m->graph, m->state[i].rhs, 0))
+            return false;
+    return e->reset != NULL;
 }
 
 node_id start_rule_insert_start(struct model *m, node_id node, node_id time)

@@ -48,8 +48,8 @@ static void fail_violations(const struct precondition_check *c, struct point_tab
     }
 }
 
-static int fail_endless_waits(struct start_probe *probe, struct point_table *points, bool *is_valid,
-                              const struct progress *progress)
+static int fail_ambiguous_waits(struct start_probe *probe, struct point_table *points,
+                                bool *is_valid, const struct progress *progress)
 {
     const struct model_event **culprit AUTO_FREE =
         mem_alloc(points->count + 1, sizeof(const struct model_event *));
@@ -74,7 +74,7 @@ int precondition_check_solve(const struct precondition_check *c, struct start_pr
         return point_solver_run(next, points, progress);
     bool *is_valid AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_valid);
     fail_violations(c, points, is_valid);
-    if (probe != NULL && fail_endless_waits(probe, points, is_valid, progress) != 0)
+    if (probe != NULL && fail_ambiguous_waits(probe, points, is_valid, progress) != 0)
         return -1;
     return point_subset_solve(next, points, is_valid, progress);
 }

@@ -1,11 +1,16 @@
-/* See start_probe.h. The probe's model has an output for each watched event: the first time at
- * which its condition is false. With noise, one path on which that happens is enough. */
+/* See start_probe.h. The probe's model has two outputs for each watched event: the first time at
+ * which its condition is false, and that at which it occurs. With noise, one path on which that
+ * happens is enough. */
 #include "common/solver/plan/start_probe.h"
 
 #include "common/model/analysis/preconditions.h"
+#include "common/model/analysis/start_rule.h"
 #include "common/model/compact.h"
 #include "common/model/noise.h"
 #include <math.h>
+
+/* This accuracy decides whether an event occurs, unless the solution grazes its threshold. */
+constexpr double OCCURRENCE_TOLERANCE = 1e-7;
 
 struct start_probe {
     const struct model_problem *problem;
@@ -65,7 +70,7 @@ static void set_span(struct model *m, node_id deadline)
     m->times = (struct model_times){.count = 2, .from = from, .to = to};
 }
 
-static void add_release(struct model *m, const struct model_event *e)
+static struct observable observe_release(struct model *m, const struct model_event *e)
 {
     struct expr_graph *g = &m->graph;
     struct observable o = observable_of(OBSERVE_FIRST);
@@ -76,6 +81,11 @@ static void add_release(struct model *m, const struct model_event *e)
         o.trigger.node = node_where(g, is_false, node_constant(g, 1), node_constant(g, -1));
         o.trigger.includes_zero = false;
     }
+    return o;
+}
+
+static void add_time(struct model *m, const struct model_event *e, struct observable o)
+{
     node_id time = model_add_observable(m, &o);
     if (m->noise != NULL) {
         o = observable_of(OBSERVE_SAMPLES);
@@ -84,6 +94,31 @@ static void add_release(struct model *m, const struct model_event *e)
         time = model_add_observable(m, &o);
     }
     model_add_output(m, e->name, time, o.length);
+}
+
+static bool may_demand(const struct expr_graph *g, node_id node, enum start_demand demand)
+{
+    const struct expr_node x = g->node[node];
+    if (x.op == NODE_WHERE)
+        return may_demand(g, x.b, demand) || may_demand(g, x.c, demand);
+    return x.op != NODE_CONSTANT || x.value == demand;
+}
+
+/* A time that no point needs is replaced by the other one. An occurrence may take most of the span,
+ * so the probe then saves the cost of global errors. */
+static void add_times(struct model *m, size_t event)
+{
+    const struct model_event *e = &m->event[event];
+    const bool must_leave = may_demand(&m->graph, e->start.is_ambiguous, START_MUST_LEAVE);
+    const bool must_occur = may_demand(&m->graph, e->start.is_ambiguous, START_MUST_OCCUR);
+    struct observable occurrence = observable_of(OBSERVE_FIRST);
+    occurrence.trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, event, false};
+    add_time(m, e, must_leave ? observe_release(m, e) : occurrence);
+    add_time(m, e, must_leave && !must_occur ? observe_release(m, e) : occurrence);
+    if (must_occur && m->noise == NULL) {
+        m->has_local_control = true;
+        m->tolerance = fmax(m->tolerance, OCCURRENCE_TOLERANCE);
+    }
 }
 
 static void set_up(struct start_probe *p)
@@ -97,7 +132,7 @@ static void set_up(struct start_probe *p)
     if (m->noise != NULL)
         m->noise->paths = m->noise->simulated_paths = m->noise->sampled_paths = NOISE_BLOCK_PATHS;
     for (size_t j = 0; j < p->count; j++)
-        add_release(m, &m->event[p->event[j]]);
+        add_times(m, p->event[j]);
     for (size_t k = 0; k < m->event_count; k++)
         m->event[k].start.is_ambiguous = NODE_NONE;
     model_add_output(m, "span", node_sub(&m->graph, m->times.to, m->times.from), 1);
@@ -109,15 +144,19 @@ static void set_up(struct start_probe *p)
 
 /* ---- solving ---- */
 
-/* A point that fails or stays undecided is left to the job's own methods. */
-static bool always_holds(const struct point_table *t, size_t point, size_t watched)
+/* A point that fails, or whose release stays undecided, is left to the job's own methods. */
+static bool misses(const struct point_table *t, size_t point, size_t watched, double demand)
 {
-    const struct model_output *output = &t->model->output[watched];
+    if (demand == START_FAILS)
+        return true;
+    const struct model_output *output =
+        &t->model->output[(2 * watched) + (demand == START_MUST_OCCUR)];
     const struct observed *time = &t->observed[t->model->graph.node[output->node].index];
-    bool holds = !t->has_failed[point];
+    bool is_missing = demand > 0 && !t->has_failed[point];
     for (size_t i = point * output->length; i < (point + 1) * output->length; i++)
-        holds &= isnan(time->value[i]) && !isinf(time->error[i]);
-    return holds;
+        is_missing &=
+            isnan(time->value[i]) && (demand == START_MUST_OCCUR || !isinf(time->error[i]));
+    return is_missing;
 }
 
 /* Without a time span, no output follows the events. */
@@ -171,7 +210,7 @@ int start_probe_run(struct start_probe *p, const struct point_table *points,
     double *span AUTO_FREE = find_spans(&t);
     for (size_t k = 0; status == 0 && k < count; k++)
         for (size_t j = p->count; j-- > 0;)
-            if (is_ambiguous[j][place[k]] > 0 && span[k] != 0 && always_holds(&t, k, j))
+            if (span[k] != 0 && misses(&t, k, j, is_ambiguous[j][place[k]]))
                 culprit[place[k]] = &p->problem->model->event[p->event[j]];
     point_table_fini(&t);
     return status;

@@ -150,6 +150,29 @@ class OnTheThreshold(Case):
         events = {"bounce": event("y <= 0", **{"y'": "-y'/2"})}
         assert_allclose(hs.solve(job, equations="y'' = 0", events=events)["F"], [0, 1.5, 2])
 
+    def test_a_launch_at_any_latitude(self) -> None:
+        job = system(["x'' = -x", "y'' = -y"], {"x": "cos(a)", "y": "sin(a)"}, 9, "end")
+        job["start"] |= {"x'": "v*cos(a)", "y'": "v*sin(a)"}
+        angles, true = np.linspace(0, 1.5, 40), np.array([0, pi / 2])
+        for when, method in itertools.product(("r < 1", "(r - 1)/3 <= 0"), METHODS):
+            keys = {"events": stop(when), "let": {"r": "sqrt(x^2 + y^2)"}, "solver": method}
+            with self.subTest(when, method=method):
+                chart = hs.solve(job | keys, a=angles, v=[-1, 1], tolerance=1e-6)
+                assert_allclose(chart["F"], np.tile(true, (40, 1)), atol=1e-4)
+        for angle in angles[:12]:
+            assert_allclose(hs.solve(job | keys, a=angle, v=1, solver="taylor")["F"], pi / 2)
+
+    def test_a_rounding_error_does_not_decide_a_count(self) -> None:
+        job = ["x' = 1", "n' = 0"], {"x": "a", "n": 0}, 1, "n(end)"
+        grid = {"a": [0.3 - 2**-54, 0.3, 0.1 + 0.2, 0.31]}
+        self.check([1, 1, 1, 0], *job, events={"up": event("x > 0.3", n="n + 1")}, grid=grid)
+
+    def test_small_margins_that_are_certain(self) -> None:
+        job = "x' = -x", {"x": "s"}, 5, "end"
+        self.check(5, *job, events=stop("x <= 0"), grid={"s": [1e-30, 1e-3]})
+        job = "x' = where(x < 1, 0, -x)", {"x": "s"}, 5, "end"
+        self.check(0, *job, events=stop("x < 1"), grid={"s": [1 - 2**-53, 0.5]})
+
     def test_a_backward_integration(self) -> None:
         job = "y'' = -2", {"y": 0, "y'": "v"}, [0, -20], "end"
         self.check([-4, 0], *job, events=stop("y <= 0"), grid={"v": [-4, 4]})
@@ -205,9 +228,61 @@ class Switches(Case):
             self.check(1 - exp(-1), *job, events={"on": event(when, u=1)})
 
     def test_a_room_that_is_colder_than_its_surroundings(self) -> None:
-        job = system(ROOM, {"T": "T0", "h": 0}, 1, "T(end)", events=RELAY, grid={"T0": [2, 15]})
-        starts = np.array([2, 15])
-        self.check_failure(job, [True, False], heat(starts, 1), 5 + (starts - 5) * exp(-0.1))
+        starts, job = [0, 2, 15], (ROOM, {"T": "T0", "h": 0}, 1, "T(end)")
+        self.check(heat(starts, 1), *job, events=RELAY, grid={"T0": starts})
+
+    def test_every_spelling_of_a_relay_that_the_solution_leaves(self) -> None:
+        job = system(["x' = 0.15 + u - x/10", "u' = 0"], {"x": 0, "u": 0}, 20, "x(1)")
+        for on, off in [
+            ("x < 1", "x > 2"),
+            ("x/4 <= 0.25", "not log(1 + x) < log(3)"),
+            ("x^2 < 1", "abs(x) > 2"),
+            ("x < 1 + sin(t)/9 and t < 15", "x > 2 + sin(t)/9 or t > 15"),
+            ("x(t - 0.1) < 1 + t/9 or x < 1", "x > 2"),
+        ]:
+            with self.subTest(on):
+                chart = hs.solve(job, events={"on": event(on, u=1), "off": event(off, u=0)})
+                assert_covers(chart, -11.5 * np.expm1(-0.1), 1e-8, slack=1e-14)
+
+    def test_a_sequence_of_modes_is_no_relay(self) -> None:
+        events = {"drogue": event("y' < 0", k=0.3), "main": event("y < 300", k=2)}
+        job = "y'' = -10 - k*y'", {"y": 0, "y'": 100}, 30, "max(y)"
+        self.check(500, *job, events=events, let={"k": 0})
+
+
+class Latches(Case):
+    def test_a_lockdown_does_not_wait_for_the_second_wave(self) -> None:
+        def rates(_: float, y: Any) -> Any:
+            cases = y[2] * y[0] * y[1]
+            return [(1 - y[0] - y[1]) / 150 - cases, cases - y[1] / 5, 0]
+
+        def solve(start: Any) -> float:
+            return integrate(rates, start, 300, lambda y: y[1] - 0.02, lambda y: [*y[:2], 0.22])[0]
+
+        equations = ["S' = (1 - S - I)/150 - b*S*I", "I' = b*S*I - I/5"]
+        job = system(equations, {"S": 0.95, "I": "I0"}, 300, "S(end)", grid={"I0": [0.01, 0.05]})
+        job |= {"let": {"b": 0.6}, "events": {"lock": event("I > 0.02", b=0.22)}}
+        below = solve([0.95, 0.01, 0.6])
+        occurs, waits = ([below, solve([0.95, 0.05, b])] for b in (0.22, 0.6))
+        self.check_failure(job, [False, True], occurs, waits)
+
+    def test_an_alarm_that_never_occurs_later(self) -> None:
+        job = system(["x' = -x/10", "f' = 0"], {"x": "a", "f": 0}, 20, "f(end)")
+        job |= {"events": {"alarm": event("x > 1", f=1)}, "grid": {"a": [0.5, 1.5]}}
+        job["tolerance"] = 1e-6
+        for method in METHODS:
+            with self.subTest(method):
+                self.check_failure(job | {"solver": method}, [False, True], [0, 1], [0, 0])
+
+    def test_with_noise(self) -> None:
+        job = system(["x' = k + y", "y' = 1e-3*xi", "f' = 0"], {"x": 2, "y": 0, "f": 0}, 9, "f")
+        job |= {"events": {"alarm": event("x > 1", f=1)}, "grid": {"k": [-1, 1]}, "noise": "xi"}
+        self.check_failure(job | {"output": {"F": "sample(f(end))"}}, True, 1, 0)
+
+    def test_a_dose_need_not_occur_later(self) -> None:
+        true = 5 / 0.98 * (exp(-0.48) - exp(-24))
+        job = ["a' = -a", "c' = a - c/50"], {"a": 5, "c": 0}, 24, "c(end)"
+        self.check(true, *job, events={"tablet": event("c < 1", a="a + 5")})
 
 
 class OtherResets(Case):
@@ -306,18 +381,21 @@ class Features(Case):
             self.assertEqual(list(work.list_finishers(counts)), [method])
 
     def test_the_reference_method(self) -> None:
-        room = system(ROOM, {"T": "T0", "h": 0}, 1, "T(end)", events=RELAY, grid={"T0": [10, 15]})
+        room = system(ROOM, {"T": "T0", "h": 0}, 1, "T(end)", events=RELAY, grid={"T0": [2, 15]})
         throw = system("y'' = -2", {"y": 0, "y'": "v"}, 9, "end", events=stop("y <= 0"))
+        alarm = system(["x' = -x", "f' = 0"], {"x": "a", "f": 0}, 9, "f(end)", grid={"a": [0, 2]})
         for job, true in [
+            (alarm | {"events": {"alarm": event("x > 1", f=1)}}, [0, np.nan]),
             (self.NEURON | {"equations": "v' = 1"}, AFTER_SPIKE + 0.25),
-            (room, heat([10, 15], 1)),
+            (room, heat([2, 15], 1)),
             (throw | {"grid": {"v": [-4, 4]}}, [0, 4]),
+            (throw | {"grid": {"v": [-4, 4]}, "start": {"y": "2 - sqrt(2)^2", "y'": "v"}}, [0, 4]),
         ]:
             with self.subTest(job["equations"]), tempfile.TemporaryDirectory() as folder:
                 Path(folder, "job.json").write_text(json.dumps(job | {"solver": "gsl"}))
                 command = [BIN / "hillsweep", "run", "job.json", "-o", "out", "-j1"]
-                subprocess.run(command, cwd=folder, check=True, capture_output=True)
-                assert_allclose(hs.load(Path(folder, "out"))["F"], true, atol=1e-7)
+                subprocess.run(command, cwd=folder, check=False, capture_output=True)
+                assert_allclose(np.load(Path(folder, "out", "F.npy")), true, atol=1e-7)
 
     def test_all_outputs_treat_it_as_a_timed_event(self) -> None:
         outputs = [
@@ -384,6 +462,10 @@ class Features(Case):
             keys = {"noise": {"white": "xi", "paths": paths}, "output": {"F": output}}
             assert_allclose(hs.solve(job | keys)["F"], AFTER_SPIKE + 0.25, atol=1e-3)
 
+    def test_a_noisy_relay(self) -> None:
+        job = system([ROOM[0] + " + 1e-4*xi", ROOM[1]], {"T": 2, "h": 0}, 1, "expect(T(end))")
+        assert_allclose(hs.solve(job, events=RELAY, noise="xi")["F"], heat(2, 1), atol=1e-2)
+
     def test_a_noisy_condition_that_never_becomes_false(self) -> None:
         job = system("x' = u + 1e-3*xi", {"x": 5}, 1, "expect(x(end))", noise="xi")
         for when in "x > 1", "x > 1 and x < 99":
@@ -440,7 +522,7 @@ class Features(Case):
 
     def test_the_cycle_of_a_thermostat_from_a_cold_room(self) -> None:
         job = {"equations": ROOM, "start": {"T": "T0", "h": 0}, "events": RELAY}
-        chart = hs.solve(job, steady={"section": "T > 20"}, T0=[15, 20], output={"F": "cycle"})
+        chart = hs.solve(job, steady={"section": "T > 20"}, T0=[2, 15, 20], output={"F": "cycle"})
         assert_covers(chart, 20 * log(16 / 14), 1e-5, slack=1e-12)
 
     def test_the_cycle_of_a_clock(self) -> None:
@@ -480,6 +562,33 @@ class OldFormats(Case):
             chart, keys = self.translate(job, number)
             assert_covers(chart, 6)
             self.assertEqual(keys, {"cull": None})
+
+    def test_a_relay_of_format_3_waited_if_the_solution_left_it(self) -> None:
+        job = system(ROOM, {"T": "T0", "h": 0}, 0.1, "count(on)", events=RELAY)
+        for counts in {}, {"count": 1}, {"count": 3, "stop": True}:
+            job["events"] = RELAY | {"on": RELAY["on"] | counts}
+            for starts, true, key in ([2, 20], 0, "wait"), ([15, 20], [1, 0], None):
+                with self.subTest(counts, starts=starts):
+                    chart, keys = self.translate(job | {"grid": {"T0": starts}}, 3)
+                    assert_covers(chart, true)
+                    self.assertEqual((keys["on"], chart.job["format"]), (key, 4))
+            with self.assertRaisesRegex(hs.JobError, "read-only"):
+                self.translate(job | {"grid": {"T0": [2, 15]}}, 3)
+
+    def test_a_rounding_error_decided_in_format_3(self) -> None:
+        job = system("v' = -1", {"v": "a"}, 1, "v(end)", events={"e": event("v > 0.3", v=0)})
+        with self.assertRaisesRegex(hs.JobError, "read-only"):
+            self.translate(job | {"grid": {"a": [0.1 + 0.2, 1]}}, 3)
+        assert_covers(
+            self.translate(job | {"grid": {"a": [0.3, 1]}}, 3)[0], [-0.7, -1], slack=1e-15
+        )
+
+    def test_an_alarm_of_format_3_need_not_occur(self) -> None:
+        job = system(["x' = -k*x", "f' = 0"], {"x": 2, "f": 0}, 9, "f(end)", grid={"k": [1, 0]})
+        with self.assertWarns(hs.PointsWarning):
+            chart, _ = self.translate(job | {"events": {"alarm": event("x > 1", f=1)}}, 3)
+        assert_array_equal(chart["F"], [0, np.nan])
+        self.assertEqual(chart.job["format"], 3)
 
     def test_a_stop_of_the_first_format_occurs(self) -> None:
         throw = system("y'' = -2", {"y": 0, "y'": 4}, 9, "end", events=stop("y <= 0"))
