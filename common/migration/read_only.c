@@ -59,6 +59,12 @@ struct job_read_only read_only_find_cause(const struct job *job)
         return (struct job_read_only){
             "an event that holds at the start followed another rule",
             "a relay then switches there, and a rounding error does not decide"};
+    if (m->search != NULL && m->search->steady.has_stimulus)
+        return (struct job_read_only){"a start from rest took a dose in \"start\" as a guess",
+                                      "the dose is then added to the rest"};
+    if (m->search != NULL && m->search->steady.has_latches)
+        return (struct job_read_only){"the search for the rest could raise flags and counters",
+                                      "they then keep their start if the model can rest with it"};
     if (job->format > 2)
         return (struct job_read_only){0};
     if (has_stability_of_newton(m))

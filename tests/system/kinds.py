@@ -23,11 +23,13 @@ UNSOLVABLE = {
     "static-friction": "a case for v == 0",
     "three-branches": "a case for v == 0",
     "pump-both-ways": "followed another rule",
+    "dose-at-rest": "as a guess",
+    "alarm-at-rest": "could raise flags",
 }
 
 # The other kinds of releases 0.12 and 0.13 whose text now has another meaning, or is refused.
 CHANGED = {"cold-room", "spike-at-start", "overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane", "hidden-output",
-           "cut-mean", "window-as-number", "end-without-span", "pump-waits"}
+           "cut-mean", "window-as-number", "end-without-span", "pump-waits", "pulse-at-rest"}
 
 
 def unpack(archive, parent):

@@ -130,6 +130,121 @@ class Stimuli(unittest.TestCase):
         check(6 - 6 * exp(log(4 / 3) - 5), "x' = s + 4*(t > 0) - x", "x(5)", events=limited, **job)
 
 
+class Doses(unittest.TestCase):
+    def test_a_dose_in_start_is_given(self) -> None:
+        equations, job = ["c' = -c", "x' = 1 + c - x"], {"steady": before(dose=0, V=7), "V": 2}
+        job["start"] = {"c": "dose/V", "x": 0.5}
+        doses = np.array([0, 1, 10])
+        for solver in "taylor", "runge-kutta":
+            chart = solve(equations, "x(2)", dose=doses, solver=solver, tolerance=1e-6, **job)
+            assert_covers(chart, 1 + doses * exp(-2), 1e-3, rtol=1e-15)
+        check(5, equations, "c(0)/dose*10", dose=3, **job)
+        check(exp(-2), equations, "diff(x(2), dose)", dose=doses, **job)
+        for how in {"from": 0, "to": 9}, 1:
+            check(exp(2), equations, "dose", find={"dose": how}, such_that="x(2) = 2", **job)
+
+    def test_a_level_that_start_holds(self) -> None:
+        job = {"start": {"x": 0, "u": "s"}, "steady": before(s=1), "s": [4.0], "k": 2}
+        check(respond(T, 2), ["x' = u - k*x", "u' = 0"], "x", **job)
+
+    def test_the_history_is_the_rest(self) -> None:
+        job = {"start": {"x": "dose"}, "steady": before(dose=0), "dose": K}
+        check(K * 0.5, "x' = -x(t - 1)", "x(1.5)", **job)
+
+    def test_a_guess_may_read_what_the_equations_read(self) -> None:
+        check(1, "x' = s - x", "x(0)", start={"x": "s"}, steady=before(s=1), s=K)
+
+    def test_a_dose_on_a_baseline_is_ambiguous(self) -> None:
+        job = {"start": {"x": "dose"}, "steady": before(dose=0), "dose": 3, "b": [0, 2]}
+        with self.assertWarns(hs.PointsWarning) as caught:
+            np.testing.assert_allclose(solve("x' = b - x", "x(1)", **job)["F"], [3 / np.e, np.nan])
+        for value, true in ("x + dose", [3, 3]), ("dose", [3, 1]):
+            self.assertIn(f'"x": "{value}"', str(caught.warning))
+            events = {"give": {"at": 0, "set": {"x": value}}}
+            check([0, 2] + np.array(true) / np.e, "x' = b - x", "x(1)", events=events, **job)
+        plan = hs.plan("x' = b - x", t=T, output="x", **job | {"b": [0, 2]})
+        np.testing.assert_allclose(plan.curve(b=0)["x"], 3 * exp(-T))
+        with self.assertWarns(hs.PointsWarning):
+            self.assertTrue(np.isnan(plan.curve(b=2)["x"]).all())
+
+
+class Pulses(unittest.TestCase):
+    def follow(self, message: str, equation: str, pulse: Any, supply: Any, **keys: Any) -> None:
+        for spelling, true in ("R*(0 < t < T)", pulse), ("R*(1 - (t > T))", supply):
+            self.assertIn(spelling, message)
+            check(true, equation.format(spelling), "x(0)", **keys)
+
+    def test_a_source_is_refused(self) -> None:
+        terms = "R*(t < T)", "(t <= T)*R", "where(t < T, R, 0)", "R*(t/T < 1)", "(t < T) + 0*R"
+        for term in terms:
+            for duration in 2, [1, 2]:
+                with self.subTest(term), self.assertRaises(hs.JobError) as caught:
+                    solve(f"x' = 1 + {term} - x", "x(0)", R=3, T=duration)
+        self.follow(str(caught.exception), "x' = 1 + {} - x", 1, 4, R=3, T=2)
+
+    def test_a_factor_of_a_variable_fails_where_it_changes_the_rest(self) -> None:
+        equation, job = "x' = x*(r - x) - {}*x", {"start": {"x": 0.5}, "R": 3, "T": 2}
+        with self.assertWarns(hs.PointsWarning) as caught:
+            chart = solve(equation.format("R*(t < T)"), "x(0)", r=[-1, 1, 5], **job)
+        np.testing.assert_allclose(chart["F"], [0, np.nan, np.nan], atol=1e-12)
+        self.follow(str(caught.warning), equation, [1, 5], [0, 2], r=[1, 5], **job)
+
+    def test_before_may_name_the_factor(self) -> None:
+        for term in "R*(t < 2)", "(t < 2)*2*R/2", "where(t < 2, R, 0)":
+            for value, true in (0, 1), ("R", 1 + K):
+                check(true, f"x' = 1 + {term} - x", "x(0)", steady=before(R=value), R=K)
+
+    def test_terms_with_one_meaning(self) -> None:
+        for term, true in [
+            ("R*(t < 0)", 1 + K),
+            ("R*(1 - (t < 2))", 1),
+            ("R*(1 - (1 < t < 2))", 1 + K),
+            ("R*((t < 1) or (t > 2))", 1 + K),
+            ("R*((t < 2) - (t < 1))", 1),
+            ("R*(t/R > 1)", 1),
+            ("R*sin(t)*(t < 2)", 1),
+            ("where(t < 2, 1, R)", 2),
+        ]:
+            with self.subTest(term):
+                check(true, f"x' = 1 + {term} - x", "x(0)", R=K)
+        check(2 * K, ["x' = 1 - x", "A' = R*x*(t < 2)"], "A(5)", start={"x": 0, "A": 0}, R=K)
+
+
+class Latches(unittest.TestCase):
+    SPRING = "x'' = 1 + a*(t > 0) - k*x - 0.3*x'"
+
+    def test_the_search_raises_no_flag_and_no_counter(self) -> None:
+        job = {"start": {"x": 0, "x'": 0, "f": 0}, "k": 1, "a": [0.1, 1], "t": 20}
+        for events in [
+            {"alarm": event("x > 1.5", f=1)},
+            {"count": event("x > 1.5", f="f + 1")},
+            {"warn": event("x > 1.4", f=0.5), "alarm": event("x > 1.5", f=1)},
+            {"kick": event("x > 1.5", f=1, **{"x'": "x'/2"})},
+        ]:
+            with self.subTest(events):
+                chart = solve([self.SPRING, "f' = 0"], "min(f(end), 1)", events=events, **job)
+                assert_covers(chart, [0, 1], 1e-9)
+
+    def test_the_search_trips_no_breaker(self) -> None:
+        job = {"start": {"x": 0, "x'": 0}, "a": 0.1, "events": {"trip": event("x > 1.5", k=2)}}
+        check(1, self.SPRING, "x(0)", k=1, **job)
+        check(1 / 0.9, self.SPRING, "x(0)*k(0)", k=1, steady=before(k=0.9), **job)
+
+    def test_a_latch_acts_where_the_model_cannot_rest_without_it(self) -> None:
+        equations, q = ["h' = q + (t > 0) - (0.1 + 0.4*u)*h", "u' = 0"], np.array([0.05, 0.3, 1])
+        for when in "h > 1", "h > 1 and u < 0.5":
+            job = {"start": {"h": 0, "u": 0}, "events": {"open": event(when, u=1)}, "q": q}
+            check([0.5, 0.6, 2], equations, "h(0)", **job)
+
+    def test_a_counter_of_pumps(self) -> None:
+        job = {"start": {"h": 0, "n": 0}, "events": {"more": event("h > n + 1", n="n + 1")}}
+        check(10 / 3, ["h' = 10 + (t > 0) - n*h", "n' = 0"], "h(0)", **job)
+
+    def test_a_relay_acts(self) -> None:
+        events = {"on": event("x < 1", u=1), "off": event("x > 3", u=0)}
+        check(2, ["x' = 1.5 + u/2 - x", "u' = 0"], "x(0)", start={"x": 0, "u": 0}, events=events)
+
+
 class Rests(unittest.TestCase):
     def test_a_conserved_total(self) -> None:
         true = K[:, None] * (3 / 5 + (1 / 3 - 3 / 5) * exp(-5 * T))

@@ -21,6 +21,14 @@ COUNTER = {
     "carry": "k",
 }
 
+TANK = {
+    "equations": "x' = (r - x)/tau + 1e-6*sin(2*pi*t/24)",
+    "start": {"x": 0},
+    "t": 40,
+    "let": {"tau": 20},
+    "grid": {"r": [10, 20]},
+}
+
 
 def solve(*job, output, **keys):
     return hs.solve(*job, output={"F": output}, threads=1, **keys)["F"]
@@ -212,6 +220,33 @@ class Doses(unittest.TestCase):
     def test_a_total_includes_every_dose_that_was_given(self):
         job = COUNTER | {"t": 20.5, "events": {"dose": DOSE}}
         assert_array_equal(solve(job, output="n(end)"), [20, 40, 60])
+
+
+class Drift(unittest.TestCase):
+    """The span of TANK has one whole period of 24, and the handover would discard its last 16."""
+
+    def test_a_state_that_still_drifts_fails_the_line(self):
+        with self.assertWarnsRegex(hs.PointsWarning, '"at" to "period".* "end"'):
+            assert_array_equal(solve(TANK, carry="r", output="x(0)"), [0, np.nan])
+        for at, time in ("period", 24), ("end", 40):
+            assert_allclose(find_handover(TANK, at=at), -10 * np.expm1(-time / 20), 1e-5)
+
+    def test_the_handover_stands_otherwise(self):
+        stop = {"full": {"when": "t > 30", "stop": True}}
+        for change, true in [
+            ({"let": {"tau": 2}, "t": 28}, -10 * np.expm1(-12)),
+            ({"t": 26}, -10 * np.expm1(-1.2)),
+            ({"t": 64}, -10 * np.expm1(-2.4)),
+            ({"events": stop}, -10 * np.expm1(-1.5)),
+            ({"format": 3, "carry": "r"}, -10 * np.expm1(-1.2)),
+        ]:
+            with self.subTest(change):
+                assert_allclose(find_handover(TANK | change), true, 1e-5)
+
+    def test_noise_hides_a_drift(self):
+        job = TANK | {"equations": TANK["equations"] + " + 1e-3*xi", "noise": "xi"}
+        with self.assertWarnsRegex(hs.PointsWarning, "still drifts"):
+            assert_array_equal(solve(job, carry="r", output="sample(x(0))"), [0, np.nan])
 
 
 if __name__ == "__main__":
