@@ -2,6 +2,8 @@
  * has, and becomes 0 after the differentiation. It is affine in t, as a table may require. */
 #include "common/model/builder/derivatives.h"
 
+#include "common/model/builder/prime_notes.h"
+
 #define INCREMENT_ORIGIN 0.7390851332151607
 
 enum { ORDER_MAX = 4 }; /* each order may multiply the size of the formula */
@@ -20,12 +22,21 @@ static int parse_order(struct expr_parser *p, struct expr_word w, const char *op
     return err_hint(p->err, "write a lower derivative as a function of its own");
 }
 
-static node_id differentiate(struct expr_graph *g, node_id f, node_id increment, unsigned order)
+static node_id differentiate(struct builder *b, node_id f, struct prime_call call,
+                             node_id increment, unsigned order)
 {
+    struct expr_graph *g = &b->m->graph;
+    node_id derivative[ORDER_MAX + 1] = {f};
+    if (f == NODE_NONE)
+        return f;
+    for (unsigned k = 0; k < order; k++)
+        derivative[k + 1] = node_derivative(g, derivative[k], increment);
     const node_id zero = node_constant(g, 0);
-    for (unsigned k = 0; k < order && f != NODE_NONE; k++)
-        f = node_derivative(g, f, increment);
-    return node_replace(g, f, increment, zero);
+    prime_notes_substitute(b, &increment, &zero, 1); /* in the primes within F */
+    node_id result = node_replace(g, derivative[order], increment, zero);
+    for (unsigned k = 0; k < order; k++)
+        prime_notes_add(b, call, derivative[k], &result);
+    return result;
 }
 
 int derivatives_parse(struct builder *b, struct expr_word w, struct expr_value *out)
@@ -56,7 +67,9 @@ int derivatives_parse(struct builder *b, struct expr_word w, struct expr_value *
     if (parse_peek(p) != ',')
         return parse_close(p, open) != 0 ? -1 : parse_fail(p, w.at, "the formula is incomplete");
     p->at = end;
-    const node_id re = differentiate(g, out->node.re, increment, order);
-    *out = value_of(pair_with(g, out->node, re, differentiate(g, out->node.im, increment, order)));
+    const struct prime_call call = {argument.node.re, x.node.re};
+    const node_id re = differentiate(b, out->node.re, call, increment, order);
+    const node_id im = differentiate(b, out->node.im, call, increment, order);
+    *out = value_of(pair_with(g, out->node, re, im));
     return 0;
 }
