@@ -26,9 +26,9 @@ enum { BOUND_LOW, BOUND_HIGH, BOUND_FIRST, BOUND_TIME, BOUNDS };
 struct entry {
     struct jump_search *search;
     struct evaluator *bounds;
-    bool *uses;     /* [parameter_count] */
-    bool is_swept;  /* the argument takes all values between its bounds */
-    bool is_probed; /* a jump between those bounds is only suspected */
+    bool *uses;        /* [parameter_count] */
+    bool is_swept;     /* the argument takes all values between its bounds */
+    bool is_probed;    /* a jump between those bounds is only suspected */
     size_t extreme[2]; /* outputs of the probe */
 };
 
@@ -142,8 +142,8 @@ static struct entry create_entry(struct jump_finder *f, struct prime p)
                       .uses = mem_alloc(m->parameter_count + 1, sizeof *e.uses)};
     const bool is_fixed = !jump_search_has_moving_jumps(e.search);
     node_id root[BOUNDS + 2] = {[BOUNDS] = p.function, gate};
-    const bool has_bounds =
-        find_bounds(m, p.argument, (node_id[]){f->span[0], is_fixed ? f->span[1] : NODE_NONE}, root);
+    const bool has_bounds = find_bounds(
+        m, p.argument, (node_id[]){f->span[0], is_fixed ? f->span[1] : NODE_NONE}, root);
     e.bounds = evaluator_create(m, root, BOUNDS);
     node_mark_variables(g, root, BOUNDS + 2, NODE_PARAMETER, e.uses);
     e.is_swept = has_bounds && gate != NODE_NONE && sample_end_is_fixed(m);
@@ -197,7 +197,8 @@ struct jump_finder *jump_finder_create(const struct model *m)
     f->count = is_integrated && f->span[0] != f->span[1] ? list->count : 0;
     f->entry = mem_alloc(f->count + 1, sizeof *f->entry);
     for (size_t k = 0; k < f->count; k++)
-        f->entry[k] = create_entry(f, (struct prime){node[3 * k], node[3 * k + 1], node[3 * k + 2]});
+        f->entry[k] =
+            create_entry(f, (struct prime){node[3 * k], node[3 * k + 1], node[3 * k + 2]});
     return f;
 }
 

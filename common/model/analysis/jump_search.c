@@ -29,6 +29,7 @@ enum {
     UNBOUNDED_LEVELS = 4,
     /* A range comes from samples that approach the jump, and if necessary from evenly spaced ones.
      */
+    FEW_SAMPLES = 8,
     NEAR_SAMPLES = 48,
     EVEN_SAMPLES = 4096,
 };
@@ -85,7 +86,8 @@ bool jump_search_is_source(const struct expr_graph *g, const struct model_table 
     struct buf knots AUTO_FINI = {};
     if ((x->uses & USES_TIME) == 0)
         return false;
-    for (int axis = 0; x->op == NODE_TABLE && axis < table_count_arguments(&table[x->index]); axis++)
+    for (int axis = 0; x->op == NODE_TABLE && axis < table_count_arguments(&table[x->index]);
+         axis++)
         list_knots(&table[x->index], x->order, axis, &knots);
     return knots.len > 0 || node_op_jumps(x->op) || x->op == NODE_ABS;
 }
@@ -103,9 +105,9 @@ static void add_source(struct jump_search *s, struct model *m, node_id inner, st
     }
     s->has_moving_jumps |= (g->node[inner].uses & USES_STATE) != 0;
     s->source = mem_resize(s->source, s->source_count + 1, sizeof *s->source);
-    s->source[s->source_count++] = (struct source){
-        evaluator_create(m, root, 2), node_is_affine(g, &inner, 1, &argument, 1),
-        (double *)(void *)levels.data, offset, levels.len / sizeof(double)};
+    s->source[s->source_count++] =
+        (struct source){evaluator_create(m, root, 2), node_is_affine(g, &inner, 1, &argument, 1),
+                        (double *)(void *)levels.data, offset, levels.len / sizeof(double)};
 }
 
 static void add_sources(struct jump_search *s, struct model *m, struct expr_node x)
@@ -330,7 +332,10 @@ static double *measure_jumps(const struct run *r, const struct place *place, siz
 
 static void widen_range(struct run *r, const double *u, size_t n)
 {
-    double *value AUTO_FREE = take_samples(r, r->search->function, u, n).value;
+    double *value AUTO_FREE = mem_alloc(2 * n, sizeof *value);
+    struct evaluator_inputs in = r->in;
+    in.time = (struct variable_values){u, nullptr, 1};
+    evaluator_run(r->search->function, &in, n, (double *[]){value, value + n}, nullptr);
     double low = INFINITY, high = -INFINITY;
     for (size_t i = 0; i < n; i++)
         if (isfinite(value[i])) {
@@ -347,16 +352,17 @@ static bool has_range(struct run *r, double place, double needed)
     const double first = isfinite(x.first) ? x.first : place;
     const double end[] = {x.is_swept ? x.low : first, x.is_swept ? x.high : first};
     r->range = x.is_swept ? r->range : 0;
-    if (r->range < needed) {
+    for (int n = FEW_SAMPLES; n <= NEAR_SAMPLES && r->range < needed;
+         n += NEAR_SAMPLES - FEW_SAMPLES) {
         double near[NEAR_SAMPLES];
-        for (int k = 0; k < NEAR_SAMPLES; k++)
+        for (int k = 0; k < n; k++)
             near[k] = place + ldexp(end[k % 2] - place, -(k / 2));
-        widen_range(r, near, NEAR_SAMPLES);
+        widen_range(r, near, (size_t)n);
     }
-    if (r->range < needed) {
+    if (r->range < needed && x.is_swept) {
         double *even AUTO_FREE = mem_alloc(EVEN_SAMPLES, sizeof *even);
         for (int k = 0; k < EVEN_SAMPLES; k++)
-            even[k] = end[0] + ((x.is_swept ? end[1] : place) - end[0]) * k / (EVEN_SAMPLES - 1);
+            even[k] = x.low + (x.high - x.low) * k / (EVEN_SAMPLES - 1);
         widen_range(r, even, EVEN_SAMPLES);
     }
     return r->range >= needed;

@@ -76,24 +76,30 @@ static bool may_jump_at(struct expr_graph *g, node_id function, node_id source)
            !one_sided_limits_agree(g, &function, 1, x.a);
 }
 
-static bool is_piecewise(const struct expr_node *x)
+static bool may_jump(struct expr_graph *g, const struct model_table *table, node_id function)
 {
-    return node_op_jumps(x->op) || x->op == NODE_ABS || x->op == NODE_TABLE;
+    return ANY_REACHABLE(n, g, &function, 1,
+                         jump_search_is_source(g, table, n) && may_jump_at(g, function, n));
+}
+
+static bool is_piecewise(const struct expr_graph *g, node_id function)
+{
+    return ANY_REACHABLE(n, g, &function, 1,
+                         node_op_jumps(g->node[n].op) || g->node[n].op == NODE_ABS ||
+                             g->node[n].op == NODE_TABLE);
 }
 
 void prime_notes_add(struct builder *b, struct prime_call call, node_id function, node_id *result)
 {
     struct expr_graph *g = &b->m->graph;
     if (b->d->waiver != WAIVER_NONE || function == NODE_NONE || !node_varies(g, call.argument) ||
-        !ANY_REACHABLE(n, g, &function, 1, is_piecewise(&g->node[n])))
+        !is_piecewise(g, function))
         return;
     if (b->primes == nullptr)
         b->primes = mem_alloc(1, sizeof *b->primes);
     struct prime_notes *s = b->primes;
     function = isolate_function(b, function, call.variable);
-    if (!ANY_REACHABLE(n, &s->graph, &function, 1,
-                       jump_search_is_source(&s->graph, b->m->table, n) &&
-                           may_jump_at(&s->graph, function, n)))
+    if (!may_jump(&s->graph, b->m->table, function))
         return;
     const bool is_in_equation = b->stage == STAGE_EQUATIONS && !s->has_taken_markers;
     struct note note = {{function, call.argument, node_constant(g, 1)},
