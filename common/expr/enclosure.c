@@ -5,6 +5,7 @@
 
 #include "common/base/extremes.h"
 #include "common/expr/internal.h"
+#include "common/expr/op_traits.h"
 #include "common/simd/bits.h"
 #include <float.h>
 #include <math.h>
@@ -100,31 +101,6 @@ static void bound_integer_power(size_t n, struct enclosure a, double power, cons
 
 /* ---- functions of one argument ---- */
 
-struct domain {
-    double low, high;
-};
-
-static struct domain find_domain(enum node_op op)
-{
-    switch (op) {
-    case NODE_SQRT:
-    case NODE_LOG:
-    case NODE_LOG2:
-    case NODE_LOG10:
-        return (struct domain){0, INFINITY};
-    case NODE_LOG1P:
-        return (struct domain){-1, INFINITY};
-    case NODE_ACOSH:
-        return (struct domain){1, INFINITY};
-    case NODE_ASIN:
-    case NODE_ACOS:
-    case NODE_ATANH:
-        return (struct domain){-1, 1};
-    default:
-        return (struct domain){-INFINITY, INFINITY};
-    }
-}
-
 /* Raises the errors to the distance of f from op(x, y), whose rounding error is included. */
 static void include_values(enum node_op op, size_t n, const double *x, const double *y,
                            const double *f, double *restrict error)
@@ -141,8 +117,9 @@ static void include_values(enum node_op op, size_t n, const double *x, const dou
 /* For a function that is monotonic, or even and monotonic in |x|: its extremes are at the ends. */
 static double bound_by_ends(enum node_op op, double x, double e, double f)
 {
-    const bool is_even = op == NODE_COSH || op == NODE_SECH;
-    const struct domain domain = is_even ? (struct domain){0, INFINITY} : find_domain(op);
+    const bool is_even = op_traits(op)->parity > 0;
+    const struct value_range domain =
+        is_even ? (struct value_range){0, INFINITY} : op_traits(op)->domain;
     const double values[] = {f, f};
     double end[2], error[] = {0, 0};
     for (int k = 0; k < 2; k++) {
@@ -160,7 +137,7 @@ static void bound_monotonic(enum node_op op, size_t n, struct enclosure a, const
                             double *restrict error)
 {
     const struct expr_op *row = node_op_row(op);
-    const struct domain domain = find_domain(op);
+    const struct value_range domain = op_traits(op)->domain;
     const double smallness = row->units > 0 ? 0x1p-20 : 0, rounding = row->units * UNIT_ROUNDOFF;
     double slope[ENCLOSURE_BLOCK], unused[ENCLOSURE_BLOCK];
     row->slope(n, a.value, a.value, f, slope, unused);

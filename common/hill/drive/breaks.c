@@ -5,6 +5,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/search.h"
+#include "common/expr/interval.h"
 #include "common/numeric/root.h"
 #include <float.h>
 #include <math.h>
@@ -164,49 +165,6 @@ static struct zeros zeros_of(const struct series *value, const struct series *sl
 
 /* ---- an argument ---- */
 
-struct range {
-    double low, high;
-};
-
-static struct range apply_range(enum node_op op, struct range a, struct range b)
-{
-    if (op == NODE_SIN || op == NODE_COS)
-        return (struct range){-1, 1};
-    if (op == NODE_NEG || op == NODE_SUB) {
-        a = op == NODE_NEG ? (struct range){0, 0} : a;
-        return (struct range){a.low - b.high, a.high - b.low};
-    }
-    if (op == NODE_ADD)
-        return (struct range){a.low + b.low, a.high + b.high};
-    const double size = fmax(-a.low, a.high);
-    if (op == NODE_ABS)
-        return (struct range){0, size};
-    if (op == NODE_POWI && b.low == 2)
-        return (struct range){0, size * size};
-    if (op == NODE_DIV && b.low == b.high)
-        return (struct range){fmin(a.low / b.low, a.high / b.low), fmax(a.low / b.low, a.high / b.low)};
-    if (op != NODE_MUL)
-        return (struct range){-INFINITY, INFINITY};
-    const double p[] = {a.low * b.low, a.low * b.high, a.high * b.low, a.high * b.high};
-    return (struct range){fmin(fmin(p[0], p[1]), fmin(p[2], p[3])),
-                          fmax(fmax(p[0], p[1]), fmax(p[2], p[3]))};
-}
-
-/* The range of sums and products of sines, by interval arithmetic without outward rounding. */
-static struct range find_range(const struct term *e)
-{
-    struct range *all AUTO_FREE = mem_alloc((size_t)e->node + 1, sizeof *all);
-    for (node_id n = 0; n <= e->node; n++) {
-        const struct expr_node *x = &e->graph->node[n];
-        if (x->a != NODE_NONE)
-            all[n] = apply_range(x->op, all[x->a], all[x->b != NODE_NONE ? x->b : x->a]);
-        else
-            all[n] = x->op == NODE_CONSTANT ? (struct range){x->value, x->value}
-                                            : (struct range){-INFINITY, INFINITY};
-    }
-    return all[e->node];
-}
-
 struct search {
     struct breaks *known;
     struct breaks found; /* new ones, kept apart so that they are added near the end of a list */
@@ -217,7 +175,7 @@ struct search {
     struct series value, slope, bend;
     size_t levels;      /* tried so far */
     bool jumps;         /* the function does so at the levels */
-    struct range range; /* of the argument */
+    struct value_range range; /* of the argument */
 };
 
 static double time_of(const struct search *s, double x)
@@ -454,7 +412,7 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                            .near = 4 * DBL_EPSILON * fmax(fabs(from), fabs(to)),
                            .narrow = NARROW * (to - from),
                            .jumps = w.jumps,
-                           .range = find_range(w.argument)};
+                           .range = interval_find_touches(w.argument->graph, w.argument->node)};
         breaks_init(&s.found);
         /* Steps come in order: those within the argument have been looked at. */
         rc = search_argument(&s, g, err);

@@ -32,9 +32,6 @@ bool fingerprint_vanishes(const struct expr_graph *g, node_id node);
 /* Returns 64 pseudo-random bits that depend on both arguments. */
 uint64_t fingerprint_mix(uint64_t a, uint64_t b);
 
-/* Returns 1 for an even function of one operand, -1 for an odd one, and otherwise 0. */
-int fingerprint_parity(enum node_op op);
-
 /* Finds the first convergent of |x| that is within `tolerance` of it and whose denominator is at
  * most `limit`. Returns false if there is none. */
 bool fingerprint_find_fraction(double x, double tolerance, double limit, double *numerator,

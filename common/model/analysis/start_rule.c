@@ -2,6 +2,7 @@
  * timed events of the initial time, and the direction in which the solution then moves. */
 #include "common/model/analysis/start_rule.h"
 
+#include "common/expr/op_traits.h"
 #include "common/model/delay.h"
 #include "common/model/noise.h"
 #include <string.h>
@@ -394,11 +395,13 @@ static node_id find_lone_variable(const struct rule *r, const node_id *roots, si
     return found == 1 ? variable : NODE_NONE;
 }
 
-static bool is_monotonic(enum node_op op)
+/* A product, a quotient and a power count as monotonic whatever their other operand is. */
+static bool is_monotonic(const struct expr_graph *g, struct expr_node x)
 {
-    return op == NODE_NEG || op == NODE_ADD || op == NODE_SUB || op == NODE_MUL || op == NODE_DIV ||
-           op == NODE_SQRT || op == NODE_CBRT || op == NODE_EXP || op == NODE_LOG ||
-           op == NODE_LOG2 || op == NODE_LOG10 || op == NODE_TANH || op == NODE_POW;
+    if (x.op == NODE_POWI)
+        return (int)g->node[x.b].value % 2 != 0;
+    return x.op == NODE_MUL || x.op == NODE_DIV || x.op == NODE_POW ||
+           op_traits(x.op)->direction[0] != 0;
 }
 
 /* Whether the margin is positive on only one interval of the variable, as 1 - abs(x) is. */
@@ -413,7 +416,7 @@ static bool has_one_interval(struct expr_graph *g, node_id margin, node_id varia
             const struct expr_node top = g->node[margin];
             if (top.op != NODE_SUB || top.b != n)
                 return false;
-        } else if (!is_monotonic(x.op)) {
+        } else if (!is_monotonic(g, x)) {
             return false;
         }
         n = is_in_a ? x.a : x.b;

@@ -1,62 +1,16 @@
 /* See staircase.h. */
 #include "common/model/rewrite/staircase.h"
 
+#include "common/expr/interval.h"
 #include <math.h>
-
-enum { RANGE_DEPTH = 8 };
-
-struct range {
-    double low, high;
-};
-
-static struct range scale_range(struct range r, double factor)
-{
-    return (struct range){fmin(r.low * factor, r.high * factor),
-                          fmax(r.low * factor, r.high * factor)};
-}
-
-/* Bounds a node that consists of waves, magnitudes and numbers. */
-static struct range find_range(const struct expr_graph *g, node_id n, int depth)
-{
-    const struct range all = {-INFINITY, INFINITY};
-    if (n == NODE_NONE || depth == 0)
-        return all;
-    const struct expr_node *x = &g->node[n];
-    const struct range a = find_range(g, x->a, depth - 1), b = find_range(g, x->b, depth - 1);
-    switch (x->op) {
-    case NODE_CONSTANT:
-        return (struct range){x->value, x->value};
-    case NODE_SIN:
-    case NODE_COS:
-        return (struct range){-1, 1};
-    case NODE_ABS:
-        return (struct range){0, fmax(-a.low, a.high)};
-    case NODE_POWI:
-        return fmod(b.low, 2) == 0 ? (struct range){0, INFINITY} : all;
-    case NODE_NEG:
-        return scale_range(a, -1);
-    case NODE_ADD:
-        return (struct range){a.low + b.low, a.high + b.high};
-    case NODE_SUB:
-        return (struct range){a.low - b.high, a.high - b.low};
-    case NODE_MUL:
-        return a.low == a.high   ? scale_range(b, a.low)
-               : b.low == b.high ? scale_range(a, b.low)
-                                 : all;
-    case NODE_DIV:
-        return b.low == b.high ? scale_range(a, 1 / b.low) : all;
-    default:
-        return all;
-    }
-}
 
 /* A level that x only touches, as sin(v) touches 1, must not become a jump that could hold it. */
 static node_id write_floor(struct expr_graph *g, node_id x)
 {
-    const struct range range = find_range(g, x, RANGE_DEPTH);
+    const struct value_range range = interval_find_touches(g, x);
     const double lowest = floor(range.low) + 1, highest = ceil(range.high) - 1;
     if (lowest > highest)
-        return node_call(g, NODE_FLOOR, x);
+        return node_constant(g, floor(range.low));
     node_id nearest = node_call(g, NODE_ROUND, x);
     if (isfinite(lowest))
         nearest = node_apply(g, NODE_MAX, nearest, node_constant(g, lowest));

@@ -1,6 +1,7 @@
 /* See peel.h. */
 #include "common/solver/observers/peel.h"
 
+#include "common/expr/op_traits.h"
 #include "common/model/rewrite/one_sided.h"
 #include "common/model/rewrite/switch_merge.h"
 #include "common/model/rewrite/switch_reduce.h"
@@ -19,58 +20,24 @@ struct layer {
     int slope; /* its sign; 0 if it is unknown or changes */
 };
 
-static int sign_of_constant(const struct expr_graph *g, node_id n)
+static bool is_positive_number(const struct expr_graph *g, node_id n)
 {
     const struct expr_node *c = &g->node[n];
-    return c->op != NODE_CONSTANT || !isfinite(c->value) ? 0 : (c->value > 0) - (c->value < 0);
+    return c->op == NODE_CONSTANT && isfinite(c->value) && c->value > 0;
 }
 
 static int find_slope(const struct expr_graph *g, const struct expr_node *n, bool is_left)
 {
-    switch (n->op) {
-    case NODE_SUB:
-        return is_left ? 1 : -1;
-    case NODE_MUL:
-        return sign_of_constant(g, is_left ? n->b : n->a);
-    case NODE_DIV:
-        return is_left ? sign_of_constant(g, n->b) : 0;
-    case NODE_POWI:
-        return g->node[n->b].value > 0 && fmod(g->node[n->b].value, 2) != 0;
-    case NODE_NEG:
-        return -1;
-    case NODE_ASIN:
-    case NODE_ACOS: /* the error of a sine would take its peak beyond their domain */
-        if (g->node[n->a].op == NODE_SIN || g->node[n->a].op == NODE_COS)
-            return 0;
-        return n->op == NODE_ASIN ? 1 : -1;
-    case NODE_ATAN:
-    case NODE_TANH:
-    case NODE_ERF:
-    case NODE_ERFC: /* these stay finite at a pole of their argument */
-        return node_may_be_singular(g, &n->a, 1) ? 0 : n->op == NODE_ERFC ? -1 : 1;
-    case NODE_ADD:
-    case NODE_MIN:
-    case NODE_MAX:
-    case NODE_SQRT:
-    case NODE_CBRT:
-    case NODE_SIGN:
-    case NODE_STEP:
-    case NODE_FLOOR:
-    case NODE_CEIL:
-    case NODE_ROUND:
-    case NODE_EXP:
-    case NODE_EXP2:
-    case NODE_EXPM1:
-    case NODE_LOG:
-    case NODE_LOG2:
-    case NODE_LOG10:
-    case NODE_LOG1P:
-    case NODE_SINH:
-    case NODE_ASINH:
-        return 1;
-    default:
+    const struct op_traits *traits = op_traits(n->op);
+    const enum node_op inner = g->node[n->a].op;
+    /* The error of a sine would take its peak beyond the domain of asin. */
+    if (isfinite(traits->domain.high) && (inner == NODE_SIN || inner == NODE_COS))
         return 0;
-    }
+    /* A smooth function such as atan stays finite at a pole of its argument. */
+    if (isfinite(traits->range.high) && isinf(traits->domain.high) && !node_op_jumps(n->op) &&
+        node_may_be_singular(g, &n->a, 1))
+        return 0;
+    return op_traits_find_direction(g, n, is_left ? 0 : 1);
 }
 
 static struct layer find_layer(const struct expr_graph *g, node_id node)
@@ -89,7 +56,7 @@ static bool has_exact_sign(const struct expr_graph *g, node_id node, int depth)
     if (n->op == NODE_NEG || n->op == NODE_MUL || n->op == NODE_DIV || n->op == NODE_POWI)
         return depth < FACTOR_DEPTH_MAX && has_exact_sign(g, n->a, depth + 1) &&
                (n->b == NODE_NONE || has_exact_sign(g, n->b, depth + 1));
-    return n->op == NODE_PARAMETER || n->op == NODE_SQRT || n->op == NODE_EXP ||
+    return n->op == NODE_PARAMETER || n->op == NODE_SQRT || op_traits(n->op)->is_positive ||
            n->op == NODE_ABS || (n->op == NODE_CONSTANT && fabs(n->value) > n->rounding);
 }
 
@@ -163,7 +130,7 @@ static node_id invert_layer(struct expr_graph *g, enum node_op op, struct layer 
     case NODE_SQRT:
         return node_mul(g, level, node_call(g, NODE_ABS, level));
     case NODE_EXP:
-        return sign_of_constant(g, level) > 0 ? node_call(g, NODE_LOG, level) : NODE_NONE;
+        return is_positive_number(g, level) ? node_call(g, NODE_LOG, level) : NODE_NONE;
     case NODE_SIGN:
     case NODE_POWI:
     case NODE_CBRT:
@@ -181,7 +148,7 @@ static node_id strip_magnitude(const struct expr_graph *g, node_id node)
     for (int i = 0; i < 2 && n->op == NODE_MUL; i++) {
         const node_id rest = i == 0 ? n->a : n->b;
         const struct expr_node *x = &g->node[i == 0 ? n->b : n->a];
-        if ((x->op == NODE_POW || x->op == NODE_POWI) && sign_of_constant(g, x->b) > 0)
+        if ((x->op == NODE_POW || x->op == NODE_POWI) && is_positive_number(g, x->b))
             x = &g->node[x->a];
         if (x->op == NODE_ABS && one_sided_compare_signs(g, x->a, rest) != 0)
             return rest;
@@ -200,7 +167,7 @@ struct peeled peel_condition(struct expr_graph *g, node_id node, node_id *level)
         const enum node_op op = g->node[f.core].op;
         if (layer.inner != NODE_NONE && op == NODE_ABS)
             return (struct peeled){layer.inner, f.sign, true};
-        if (op == NODE_POWI && node_is(g, layer.other, 2) && sign_of_constant(g, *level) > 0) {
+        if (op == NODE_POWI && node_is(g, layer.other, 2) && is_positive_number(g, *level)) {
             *level = node_call(g, NODE_SQRT, *level);
             return (struct peeled){layer.inner, f.sign, true};
         }

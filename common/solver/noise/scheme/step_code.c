@@ -5,6 +5,7 @@
  * is 2, and the order is 4 without noise, which keeps the steps long for weakly damped systems. */
 #include "common/solver/noise/scheme/scheme.h"
 
+#include "common/expr/op_traits.h"
 #include "common/model/separable_noise.h"
 #include "common/solver/noise/scheme/kick.h"
 
@@ -215,10 +216,7 @@ static void write_first_stage(const struct step_writer *w)
  * drive such as asin(sin(t)) undefined. */
 static bool needs_evaluator(const struct expr_node *x)
 {
-    const bool has_domain = x->op == NODE_SQRT || x->op == NODE_POW || x->op == NODE_LOG ||
-                            x->op == NODE_LOG2 || x->op == NODE_LOG10 || x->op == NODE_LOG1P ||
-                            x->op == NODE_ASIN || x->op == NODE_ACOS || x->op == NODE_ACOSH ||
-                            x->op == NODE_ATANH;
+    const bool has_domain = op_traits_has_limited_domain(x->op);
     return x->op == NODE_TABLE || (has_domain && (x->uses & (USES_TIME | USES_STATE)) == USES_TIME);
 }
 

@@ -104,7 +104,9 @@ class Touch(unittest.TestCase):
         self.check(solve_hill("sign(1 - cos(t))"), math.cos(math.sqrt(1.5) * END), 0, 1e-10)
 
     def test_uncertain_touch_counts_as_an_error(self):
-        self.check(solve_hill("step(exp(-(t - 3)^2) - 1)"), math.cos(END), 1e-9, 1e-5)
+        """Interval arithmetic bounds only the first spelling by 1."""
+        self.check(solve_hill("step(exp(-(t - 3)^2) - 1)"), math.cos(END), 0, 1e-10)
+        self.check(solve_hill("step(exp((t - 3)*(3 - t)) - 1)"), math.cos(END), 1e-9, 1e-5)
 
     def test_backgrounds(self):
         exact = (math.cos(math.sqrt(1.5) * END) - 1) / 1.5 + 1
