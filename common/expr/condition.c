@@ -1,8 +1,12 @@
 /* Comparisons, "and", "or", "not" and where(). A condition becomes its truth value (truth.h). */
 #include "common/expr/parser.h"
 
+#include "common/expr/interval.h"
 #include <math.h>
 #include <string.h>
+
+/* An equality is sought under this many logical operations. */
+static constexpr int LOGIC_DEPTH = 5;
 
 static const struct {
     const char *text;
@@ -104,11 +108,32 @@ int parse_negation(struct expr_parser *p, struct expr_word w, struct expr_value 
     return 0;
 }
 
+/* Whether a node is s >= 0, for a function s of the states that cannot be negative. */
+static bool always_holds(const struct expr_graph *g, node_id n)
+{
+    const struct expr_node *x = &g->node[n];
+    return x->op == NODE_STEP && (x->uses & USES_STATE) != 0 &&
+           interval_bound_node(g, x->a).range.low >= 0;
+}
+
+/* For a speed s, the equality s == 0 becomes s <= 0, which can stop a motion as a cutoff does. */
+static node_id simplify_equalities(struct expr_graph *g, node_id truth, int depth)
+{
+    const struct expr_node x = g->node[truth];
+    if (depth == 0 || (x.op != NODE_MUL && x.op != NODE_SUB))
+        return truth;
+    if (x.op == NODE_MUL && g->node[x.a].op == NODE_STEP && g->node[x.b].op == NODE_STEP)
+        return always_holds(g, x.a) ? x.b : always_holds(g, x.b) ? x.a : truth;
+    const node_id a = simplify_equalities(g, x.a, depth - 1);
+    return node_apply(g, x.op, a, simplify_equalities(g, x.b, depth - 1));
+}
+
 OWN_STACK_FRAME static struct expr_value choose(struct expr_graph *g, node_id condition,
                                                 struct node_pair yes, struct node_pair no)
 {
     if (isnan(g->node[condition].value))
         return value_real(condition);
+    condition = simplify_equalities(g, condition, LOGIC_DEPTH);
     node_id re = node_where(g, condition, yes.re, no.re), yes_im = pair_imaginary(g, yes);
     node_id im = node_where(g, condition, yes_im, pair_imaginary(g, no));
     return value_of(pair_with(g, pair_find_type(yes) > pair_find_type(no) ? yes : no, re, im));

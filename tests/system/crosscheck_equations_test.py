@@ -194,6 +194,11 @@ class Systems(House):
         self.solve(job | {"events": events, "grid": {"a": [1]}})
         self.assertEqual(self.check(code=13)["outputs"][0]["gsl_undecided"], 1)
 
+    def test_the_force_on_a_stuck_block_is_left_unchecked(self):
+        job = {"equations": "x'' = t/10 - m*sign(x')", "start": {"x": 0, "x'": 0}, "t": 6}
+        self.solve(job | {"grid": {"m": [0.1, 0.5]}, "output": "x''(4)"})
+        self.assertEqual(self.check()["unchecked_points"], 1)
+
     def test_examples_with_events_sections_and_means_agree(self):
         points = {
             "systems/dosing": {"τ": [7.3], "dose": [200]},

@@ -7,12 +7,13 @@
 
 /* Evaluates a node at times within a step. A polynomial in the states is a signal of its own. Any
  * other node is evaluated from samples of the states, so that its kinks and poles between the
- * samples do not concern the integrator. */
+ * samples do not concern the integrator. A discontinuous term of the equations is both. Its signal
+ * applies while a state is held on a jump, where the states do not determine sign(v). */
 
 struct sampler {
     node_id node;
-    size_t signal;               /* the node's, if it is a signal; otherwise ... */
-    struct evaluator *evaluator; /* ... it is evaluated from ... */
+    size_t signal;               /* the node's, or NO_SLOT */
+    struct evaluator *evaluator; /* NULL, or else it is evaluated from ... */
     size_t *state_signal;        /* [state_count] ... these; NO_SLOT for unused states */
     struct variable_values *state;
     double *samples;

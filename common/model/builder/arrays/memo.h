@@ -2,7 +2,7 @@
 #define COMMON_MODEL_BUILDER_ARRAYS_MEMO_H
 
 #include "common/base/buf.h"
-#include "common/model/model.h"
+#include "common/model/builder/sliding_terms.h"
 
 /* What the builder needs to know about the nodes of a growing model. Each node is examined once, so
  * the elements of an array cost no more than their graph, even if they share most of it. A memo of
@@ -12,6 +12,7 @@ struct memo {
     struct buf facts;           /* of the first nodes */
     struct memo_sample *sample; /* a hash table */
     size_t sample_count, capacity;
+    struct sliding_terms sliding; /* set by the builder, once the equations are known */
 };
 
 struct node_facts {

@@ -101,6 +101,17 @@ struct measurement recorder_evaluate_constant(struct recorder *r, struct evaluat
     return x;
 }
 
+/* Returns a tiny error for the states while one may be held on a jump. A signal takes sign(0)
+ * literally there, so its error must cover both sides. */
+static double bound_held_states(const struct flow *f)
+{
+    bool is_held = f->sliding != NO_GUARD;
+    for (size_t i = 0; i < f->hybrid->guard_count; i++)
+        is_held |=
+            f->hybrid->guard[i].is_jump && f->hybrid->guard[i].op == NODE_SIGN && f->mode[i] == 0;
+    return is_held ? 0x1p-900 : 0;
+}
+
 struct measurement recorder_read(struct recorder *r, double time_error)
 {
     struct flow *f = r->flow;
@@ -108,8 +119,11 @@ struct measurement recorder_read(struct recorder *r, double time_error)
     struct measurement x = {f->direction * at.t, time_error};
     if (r->signal == NULL)
         return x;
-    for (size_t i = 0; i < f->hybrid->model->state_count; i++)
-        at.error[i] = f->now.error[i] + fmax(fabs(f->rate[i]) * time_error, 0);
+    const struct model *m = f->hybrid->model;
+    const bool is_state = m->graph.node[m->observable[r->index].node].op == NODE_STATE;
+    const double least = is_state ? 0 : bound_held_states(f);
+    for (size_t i = 0; i < m->state_count; i++)
+        at.error[i] = f->now.error[i] + fmax(fabs(f->rate[i]) * time_error, least);
     flow_evaluate(f, r->signal, 1, &at, &x.value, &x.error);
     return x;
 }

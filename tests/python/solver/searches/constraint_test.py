@@ -155,6 +155,55 @@ class Linear(unittest.TestCase):
         check(3, equations, "z(2)", start={"x": 4, "u": 0, "z": 1})
 
 
+class Monotonic(unittest.TestCase):
+    def test_two_tanks_level_through_a_square_law(self) -> None:
+        true = 0.5 + np.maximum(1 - 2 * T, 0) ** 2 / 2
+        for loss in (
+            "z*abs(z)",
+            "abs(z)*z",
+            "sign(z)*z^2",
+            "z*sqrt(z^2)",
+            "(3*z*abs(z) + abs(z)*z)/4",
+        ):
+            equations = ["x' = -2*z", "y' = 2*z", f"0 = {loss} - (x - y)"]
+            check(true, equations, "x", start={"x": 1, "y": 0, "z": 1})
+
+    def test_a_flow_reverses(self) -> None:
+        def rate(t: float, x: Any, n: float) -> Any:
+            return np.sign(2 * np.sin(t) - x) * abs(2 * np.sin(t) - x) ** (1 / n)
+
+        true = [
+            solve_ivp(rate, (0, 4), [4], "DOP853", args=(n,), rtol=1e-12, atol=1e-13).y[0, -1]
+            for n in (1.852, 2)
+        ]
+        equations = ["x' = z", "z*abs(z)^(n - 1) = 2*sin(t) - x"]
+        check(true, equations, "x(4)", 1e-8, t=4, n=[1.852, 2])
+
+    def test_each_function_allows_a_jump(self) -> None:
+        for g, true in (
+            ("3*exp(2*z)", log(5 / 3) / 2),
+            ("1 + 10^z", np.log10(4)),
+            ("sinh(z - 1)", 1 + np.arcsinh(5)),
+            ("9*tanh(z)", np.arctanh(5 / 9)),
+            ("log10(z) + 3", 100),
+            ("-z*z*z", -np.cbrt(5)),
+            ("z^5 + 6", -1),
+            ("1/z", 0.2),
+            ("10/(1 + exp(-z)) + 1", log(2 / 3)),
+        ):
+            with self.subTest(g):
+                check(true, ["x' = 0", f"{g} = x + (t > 1)"], "z(2)")
+
+    def test_a_point_without_a_solution_fails(self) -> None:
+        with self.assertWarns(hs.PointsWarning):
+            chart = hs.solve(["x' = z", "exp(z) = k"], start={"x": 0, "z": 0}, t=1, k=[-1, np.e])
+        assert_allclose(chart["x"][:, -1], [np.nan, 1])
+
+    def test_the_unknown_still_has_a_derivative(self) -> None:
+        check(1 / (4 + T), ["x' = 1", "exp(z) = x"], "z'")
+        check(1 / 6, ["x' = 1", "exp(z) = x"], "rate(2)", let={"rate": "z'"})
+
+
 class Nonlinear(unittest.TestCase):
     def test_the_guess_selects_the_root(self) -> None:
         true = [-2 * exp(-T / 2), 2 * exp(-T / 2)]
@@ -205,7 +254,7 @@ class Nonlinear(unittest.TestCase):
         check(true, equations, "-log10(h)", 1e-11, start={"b": 0, "h": 1e-3})
 
     def test_a_start_at_zero_is_integrated_once(self) -> None:
-        equations = ["x' = k - z", "0 = exp(z) - 1 - x"]
+        equations = ["x' = k - z", "0 = z + exp(z) - 1 - x"]
         chart, done = work.solve_and_count(equations, start={"x": 0, "z": 0}, t=T, k=K)
         self.assertEqual((chart.status.max(), done["taylor"].finished), (1, K.size))
 
@@ -218,6 +267,19 @@ class Nonlinear(unittest.TestCase):
         true = (4 - 3 * exp(-k * T)) / k - T**2 + 2 * T / k + 2 * np.expm1(-k * T) / k**2
         equations = ["x' = 1 + 3*(t > 0) - k*z^3", "z^3 = x + t*t"]
         check(true, equations, "x", steady="before", k=K[1:])
+
+    def test_an_equilibrium(self) -> None:
+        equations = ["x' = k - z", "0 = z + z/(0.01 + z) - x"]
+        keys = {"start": {"x": 0, "z": 0}, "k": K, "t": None}
+        outputs = {"output": "z"}
+        check(K + K / (0.01 + K), equations, "x", steady=True, **keys)
+        chart = hs.solve(equations, steady=True, **keys, **outputs)
+        self.assertIs(chart.job["steady"], True)
+        assert_allclose(hs.solve(chart.job)["z"], K)
+        equations[0] += " + (t > 1)"
+        with self.assertRaisesRegex(hs.JobError, '"before"'):
+            hs.solve(equations, steady=True, **keys, **outputs)
+        check(K, equations, "z(0)", steady="before", **keys)
 
     def test_a_singular_mass_matrix_keeps_the_charge(self) -> None:
         for c in "1", "(1 + 0.5*cos(t)^2 + 0.5*sin(t)^2)/1.5":
@@ -232,8 +294,8 @@ class Nonlinear(unittest.TestCase):
         check(T**2 / 4, ["x' = t", "z + max(z, 0) = x - 4"], "z")
 
     def test_kinks_allow_a_rest_and_derivatives(self) -> None:
-        valve = ["x' = q - z", "z*abs(z) = x"]
-        check(K**2, valve, "x(0)", q=0, k=K, steady={"before": {"q": "k"}})
+        valve = ["x' = q - z", "z*abs(z) + z/9 = x"]
+        check(K**2 + K / 9, valve, "x(0)", q=0, k=K, steady={"before": {"q": "k"}})
         equations, keys = ["x' = -1 - z", "z + max(z, 0) = x - k"], {"k": K + 1.5}
         crossing = 2 * log(1 + (4 - keys["k"]) / 2)
         slope = -2 * exp(crossing - 2) / (6 - keys["k"])
@@ -367,7 +429,7 @@ class Refusals(unittest.TestCase):
         self.assertLess(abs(slope[0]), 1)
 
     def test_other_keys(self) -> None:
-        for keys in {"output": "lyapunov"}, {"steady": True}, {"carry": "k"}:
+        for keys in {"output": "lyapunov"}, {"steady": {"section": 1}}, {"carry": "k"}:
             self.refuse("equations", "constraint", ROOT, k=K, **keys)
         self.refuse("equations", "delays", ["x' = -z", "z^2 = x(t - 1)"])
         self.refuse("equations", "noise", ["x' = xi", "z^2 = x"], noise="xi", output="expect(x(1))")
@@ -375,7 +437,7 @@ class Refusals(unittest.TestCase):
             self.refuse(key, "constraints", ROOT, k=K, **{key: value})
 
     def test_too_many_constraints(self) -> None:
-        for size, power in (257, 1), (129, 3):
+        for size, power in (257, 1), (129, 2):
             equations = ["x[j]' = -z[j]", f"0 = z[j]^{power} - x[j]"]
             self.refuse("equations", "at most 256", equations, index={"j": size}, output="x[0](2)")
 
