@@ -4,7 +4,7 @@
 #include "common/base/buf.h"
 #include "common/solver/observers/time_average.h"
 
-/* Decides whether the noise is what makes a mean fail the tests of stationarity. A rare switch
+/* Decides whether the noise is what makes a mean vary slowly within its window. A rare switch
  * between two wells has the same record as a step in a drive, so one run cannot tell. A *control
  * run* with other random numbers can, because it reproduces only a deterministic transient.
  *

@@ -10,6 +10,14 @@
 #define BIAS_SAFETY    2      /* times the difference of the two averages */
 #define LINEAR_SHARE   0x1p-6 /* of a fluctuation; see linearise_sample */
 
+/* A run and its twin have *parted* once a state differs by this share of its range. A smaller
+ * distance counts if it is a burst, far above the mean distance. */
+static constexpr double PARTED_SHARE = 0.25;
+static constexpr double BURST_SHARE = 0x1p-5;
+static constexpr double BURST_FACTOR = 10;
+/* A statistical error above this share of a mean's range may be the effect of a drive. */
+static constexpr double DRIVEN_SHARE = 0.05;
+
 enum {
     /* The steps between two observations: at first, and after so many steps. */
     EARLY_INTERVAL = 4,
@@ -29,8 +37,14 @@ struct average {
     bool is_open;
     /* At the end of the run. */
     bool is_complete;
-    double fluctuation; /* of an unsteady mean, if it exceeds the error of the path; otherwise 0 */
+    double fluctuation; /* that a control run must judge, if it exceeds the path's error; else 0 */
     double difference;  /* from the twin's result */
+};
+
+/* What the observations have shown of one state of one lane. */
+struct history {
+    double low, high;       /* of the run */
+    double distance, count; /* the sum of the distances from the twin, and their number */
 };
 
 struct run_errors {
@@ -38,6 +52,8 @@ struct run_errors {
     const struct quantities *quantities;
     double *distance;          /* [state_count][width] the largest one from the twin */
     double *relative_distance; /* the same, over the smaller state; infinite for opposite signs */
+    struct history *history;   /* [state_count][width] */
+    bool is_driven;            /* the equations or the events depend on the time */
     double largest_atol;
     size_t *averaged, average_count; /* the observables that are means or counts */
     struct average **average;        /* [observable_count][capacity]; NULL for the others */
@@ -55,16 +71,27 @@ static const struct model *find_model(const struct run_errors *e)
     return e->block->scheme->sde.model;
 }
 
+static bool is_driven(const struct model *m)
+{
+    bool *is_used AUTO_FREE = model_find_used(m, MODEL_RATES | MODEL_CONDITIONS, (struct buf){});
+    bool is = false;
+    for (size_t n = 0; n < m->graph.count; n++)
+        is |= is_used[n] && m->graph.node[n].op == NODE_TIME;
+    return is;
+}
+
 struct run_errors *run_errors_create(struct run_block *b, const struct quantities *quantities)
 {
     const struct model *m = b->scheme->sde.model;
     struct run_errors *e = mem_alloc(1, sizeof *e);
+    const size_t entries = m->state_count * run_layout_fit_width(b->capacity);
     *e = (struct run_errors){
         .block = b,
         .quantities = quantities,
-        .distance = mem_alloc(m->state_count * run_layout_fit_width(b->capacity), sizeof(double)),
-        .relative_distance =
-            mem_alloc(m->state_count * run_layout_fit_width(b->capacity), sizeof(double)),
+        .distance = mem_alloc(entries, sizeof(double)),
+        .relative_distance = mem_alloc(entries, sizeof(double)),
+        .history = mem_alloc(entries, sizeof *e->history),
+        .is_driven = is_driven(m),
         .averaged = mem_alloc(m->observable_count, sizeof *e->averaged),
         .average = (struct average **)mem_alloc(m->observable_count, sizeof *e->average),
         .input = mem_alloc(m->observable_count, sizeof *e->input),
@@ -83,8 +110,10 @@ void run_errors_destroy(struct run_errors *e)
 {
     for (size_t j = 0; j < e->average_count; j++)
         mem_free(e->average[e->averaged[j]]);
-    void *const arrays[] = {
-        e->distance, e->relative_distance, e->averaged, (void *)e->average, e->input, e->causes, e};
+    void *const arrays[] = {e->distance,        e->relative_distance,
+                            e->history,         e->averaged,
+                            (void *)e->average, e->input,
+                            e->causes,          e};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
 }
@@ -106,8 +135,10 @@ void run_errors_start(struct run_errors *e)
     const struct run_block *b = e->block;
     if (b->side_count == 1)
         return;
-    memset(e->distance, 0, find_model(e)->state_count * b->width * sizeof *e->distance);
-    memset(e->relative_distance, 0, find_model(e)->state_count * b->width * sizeof *e->distance);
+    for (size_t j = 0; j < find_model(e)->state_count * b->width; j++) {
+        e->distance[j] = e->relative_distance[j] = 0;
+        e->history[j] = (struct history){.low = INFINITY, .high = -INFINITY};
+    }
     for (const size_t *i = e->averaged; i < e->averaged + e->average_count; i++)
         for (size_t k = 0; k < b->count; k++) {
             const struct window_times w = find_window(b->lane[k].mesh, *i);
@@ -177,6 +208,12 @@ static inline void note_distances(struct run_errors *e, size_t first, size_t str
         absolute[j] = find_greater(distance, absolute[j]);
         const double lesser = find_lesser(fabs(fine[j]), fine[j] > 0 ? coarse[j] : -coarse[j]);
         relative[j] = find_greater(distance / find_greater(lesser, 0), relative[j]);
+    }
+    const size_t entries = e->average_count > 0 ? find_model(e)->state_count * b->width : 0;
+    for (size_t j = first; j < entries; j += stride) {
+        const struct history h = e->history[j];
+        e->history[j] = (struct history){find_lesser(fine[j], h.low), find_greater(fine[j], h.high),
+                                         h.distance + fabs(fine[j] - coarse[j]), h.count + 1};
     }
 }
 
@@ -277,6 +314,27 @@ static double find_resolution(const struct run_errors *e, size_t i, uint64_t lan
     return counts_steps && fmin(share, 1 - share) > step / 4 ? step : 0;
 }
 
+static bool has_parted(const struct run_errors *e, uint64_t lane)
+{
+    const size_t width = e->block->width;
+    bool has = false;
+    for (size_t j = lane; j < find_model(e)->state_count * width; j += width) {
+        const struct history h = e->history[j];
+        const bool is_burst = e->distance[j] * h.count > BURST_FACTOR * h.distance;
+        has |= e->distance[j] > (is_burst ? BURST_SHARE : PARTED_SHARE) * (h.high - h.low);
+    }
+    return has;
+}
+
+/* Whether a drive may be the cause of a mean's statistical error. Only a control run can tell. */
+static bool may_be_driven(const struct run_errors *e, size_t i, uint64_t lane, double error)
+{
+    const struct time_average_accuracy accuracy = find_accuracy(e, i, lane);
+    return e->is_driven &&
+           error > DRIVEN_SHARE *
+                       time_average_find_scales(&e->average[i][lane].record, &accuracy).range;
+}
+
 static struct bound bound_average(const struct run_errors *e, size_t i, uint64_t lane)
 {
     const struct run_block *b = e->block;
@@ -299,12 +357,14 @@ static struct bound bound_average(const struct run_errors *e, size_t i, uint64_t
     const double distance = a->distance / (is_count ? 1 : w.end - w.begin);
     const double of_path =
         AVERAGE_SAFETY * fmax(distance, difference) + find_resolution(e, i, lane, w.end - w.begin);
-    if (!is_count && !isfinite(statistical.error)) {
-        const double fluctuation = time_average_find_fluctuation(&a->record);
+    const bool is_steady = isfinite(statistical.error);
+    double floor = is_steady && has_parted(e, lane) ? statistical.error : 0;
+    if (!is_count && (!is_steady || may_be_driven(e, i, lane, floor))) {
+        const double fluctuation = is_steady ? floor : time_average_find_fluctuation(&a->record);
         a->fluctuation = fluctuation > of_path ? fluctuation : 0;
+        floor = 0;
     }
-    return (struct bound){fmax(of_path, isfinite(statistical.error) ? statistical.error : 0),
-                          CAUSE_UNSTABLE_TWIN};
+    return (struct bound){fmax(of_path, floor), CAUSE_UNSTABLE_TWIN};
 }
 
 /* An integral is 0 without its mean if a stop precedes its window. Only the time of the stop can

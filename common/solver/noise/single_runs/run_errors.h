@@ -9,10 +9,12 @@
  *
  * By default, an error refers to the path of its run. It is a multiple of the largest distance from
  * the twin during the whole run, because the two may agree by chance at any one time. For a value
- * that has decayed, the largest relative distance gives a smaller bound. The two may also
- * make the same jumps between two wells, while the exact path makes others. So the error of a mean
- * or a count is at least its statistical error (observers/time_average.h), if that is finite.
- * Otherwise it includes the fluctuation of a mean, unless that is a transient (control_run.h).
+ * that has decayed, the largest relative distance gives a smaller bound.
+ *
+ * A motion that has parted the two, even briefly, amplifies errors. They may then make the same
+ * jumps between two wells, while the exact path makes others. So the error of such a mean or count
+ * is at least its statistical error (observers/time_average.h). A mean without a finite one
+ * includes its fluctuation. Neither applies if a transient or a drive explains it (control_run.h).
  *
  * Under statistical control, only means and counts have errors, and the twin adds the bias of the
  * step to them. Under local control, there are no twins and no errors. */

@@ -207,20 +207,18 @@ class Judge(unittest.TestCase):
 
     def test_time_averages(self):
         random = np.random.default_rng(SEED)
-        ratios = {"global": [], "statistical": []}
+        found = []
         for family in FAMILIES:
             job, columns, true = family(random, NUMBERS // len(FAMILIES))
-            for control in "local", *ratios:
+            for control in "local", "global", "statistical":
                 chart = solve(job, columns, error_control=control)
                 self.assert_unbiased(f"{family.__name__}, {control}", chart["F"] / true)
-                if control in ratios:
-                    ratios[control].extend(abs(chart["F"] - true) / chart.error["F"])
-        for control, found in ratios.items():
-            misses, infinite = np.sum(np.greater(found, 1)), np.sum(np.equal(found, 0))
-            print(f"{control}: of {len(found)} errors, {misses} are too small, {infinite} infinite")
-            self.assert_rare(misses, len(found), MISSES_MAX)
-            self.assertLessEqual(infinite, 0.1 * len(found))
-            self.assertGreater(np.median(found), 0.05)
+            found.extend(abs(chart["F"] - true) / chart.error["F"])  # only these refer to the limit
+        misses, infinite = np.sum(np.greater(found, 1)), np.sum(np.equal(found, 0))
+        print(f"of {len(found)} statistical errors, {misses} are too small, {infinite} infinite")
+        self.assert_rare(misses, len(found), MISSES_MAX)
+        self.assertLessEqual(infinite, 0.1 * len(found))
+        self.assertGreater(np.median(found), 0.05)
 
     def test_the_energy_of_sharp_resonances(self):
         """A rotating frame has the same noise, but no numerical damping. So the bias shows in a run

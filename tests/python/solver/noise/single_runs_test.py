@@ -195,7 +195,8 @@ class Steps(unittest.TestCase):
     def test_the_step_grows_after_a_stiff_transient(self):
         """The steps of the transient would make 30 million."""
         job = RELAXATION | {"equations": "x' = -x*(1 + 1000*exp(-t)) + xi", "t": 10000}
-        assert_all_done(solve(job, output="sample(mean(x^2, t > 20))", max_steps=10**6), 0.5, 0.1)
+        chart = solve(job, output="sample(mean(x^2, t > 20))", max_steps=10**6)
+        assert_all_done(chart, 0.5, 0.1, slack=0.03)
 
     def test_a_run_that_needs_shorter_steps_keeps_its_path(self):
         """Otherwise rare spikes, which need them, would be replaced by paths without spikes."""
@@ -209,7 +210,7 @@ class Steps(unittest.TestCase):
             output={"W": "sample(W)", "F": "sample(mean(x^2, t > 910))*2*(1 + a)"},
         )
         assert_allclose(chart["W"][1:], chart["W"][[0, 0]], 0, 1e-9)
-        assert_all_done(chart, 1, 1.5)
+        assert_all_done(chart, 1, 1.5, slack=0.5)
 
     def test_a_rare_step_into_a_steep_force_is_repeated(self):
         job = RELAXATION | {"noise": SEEDED, "t": 500, "output": "sample(mean(x, t > 20))"}
@@ -258,7 +259,7 @@ class Steps(unittest.TestCase):
     def test_a_mean_that_a_long_step_makes_undefined(self):
         job = {"equations": "x' = x*(1 - x) + x*xi", "noise": {"ito": "xi"}, "start": {"x": 1}}
         chart = solve(job, t=1000, output="sample(mean(log(x), t > 20))")
-        assert_all_done(chart, -np.euler_gamma - np.log(2), 1)
+        assert_all_done(chart, -np.euler_gamma - np.log(2), 1, slack=0.3)
 
     def test_signals_with_jumps(self):
         """The ratchet starts on the jump of its signal."""
@@ -297,7 +298,7 @@ class Steps(unittest.TestCase):
         """The first steps would make 10 million."""
         job = {"equations": "z' = 1 - z + i*z*xi/2", "noise": {"stratonovich": "xi"}, "t": 20000}
         chart = solve(job, start={"z": 1}, output="sample(mean(re(z)))", max_steps=5 * 10**6)
-        assert_all_done(chart, 8 / 9, 0.02)
+        assert_all_done(chart, 8 / 9, 0.02, slack=0.005)
 
     def test_only_a_real_endless_event_fails(self):
         """The first trials have steps of hundreds of time constants."""
@@ -377,6 +378,27 @@ class Errors(unittest.TestCase):
         chart, said = solve_and_warn(job, error_control="statistical")
         self.assertEqual((chart.error["F"], chart.status), (np.inf, LIMITED))
         self.assertIn("later or longer window", said)
+
+    def test_the_error_of_an_average_is_that_of_its_path(self):
+        """Without noise, x = 0.5 sin 3t - 1.5 cos 3t. Seeds scatter the results by 0.003."""
+        job = RELAXATION | {"equations": "x' = -x + 5*sin(3*t) + 0.01*xi", "start": {"x": -1.5}}
+        for output, true in ("mean", 0), ("std", 1.25**0.5):
+            chart = solve(job, t="4*pi", output=f"sample({output}(x))")
+            assert_all_done(chart, true, 0.002, slack=0.01)
+        chart = solve(RELAXATION, t=200, noise=SEEDED, k=np.arange(32), output="sample(mean(x))")
+        self.assertLess(np.median(chart.error["F"]), 0.1 * chart["F"].std())
+
+    def test_a_driven_neuron_keeps_the_error_of_its_path(self):
+        """Each spike parts the run from its twin, but another seed gives nearly the same mean."""
+        job = NEURON | {"equations": "v' = 1.3 + sin(t/2) - v + 0.02*xi", "noise": SEEDED}
+        chart = solve(job, t="16*pi", k=np.arange(16), output="sample(mean(v))")
+        self.assertLess(np.median(chart.error["F"]), 0.02)
+
+    def test_switches_that_a_run_and_its_twin_may_both_miss(self):
+        """Their difference alone would miss the exact path in several per cent of the runs."""
+        job = {"equations": "x' = x - x^3 + 0.6*xi", "noise": SEEDED, "start": {"x": 1}, "t": 400}
+        chart = solve(job, k=np.arange(32), output="sample(mean(x))")
+        self.assertGreater(np.median(chart.error["F"]), chart["F"].std())
 
     def test_few_switches_between_two_wells(self):
         job = {"equations": "x' = x - x^3 + sqrt(2*k)*xi", "noise": SEEDED, "start": {"x": 1}}
@@ -459,7 +481,10 @@ class Formulas(unittest.TestCase):
         ):
             with self.subTest(output, control=control):
                 chart = solve(job, k=self.K, V=offset, output=output, error_control=control)
-                self.assert_mostly_covers(chart, true, 0.12 * true)
+                if control == "statistical":
+                    self.assert_mostly_covers(chart, true, 0.12 * true)
+                else:  # the error refers to the path, and need not cover the limit
+                    assert_covers(chart, true, 0.2 * true, rtol=0.12)
 
     def test_std_equals_its_definition(self):
         job = RELAXATION | {"equations": "x' = cos(t) - x + s*xi", "s": [0, 1]}
