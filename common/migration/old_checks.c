@@ -2,13 +2,15 @@
 #include "common/migration/old_checks.h"
 
 #include "common/job/parameter_table.h"
+#include "common/model/primes.h"
 #include "common/model/search.h"
 
-/* A check adds a postcondition or an output to a model or to one of its stages. An extended window
- * and a drive without a known period count too. */
+/* A check adds a postcondition or an output to a model or to one of its stages. An extended window,
+ * a jump under a prime and a drive without a known period count too. */
 static size_t count_checks(const struct model *m)
 {
     size_t count = m->postcondition_count + m->output_count;
+    count += m->primes != nullptr && !m->primes->is_harmless;
     for (size_t i = 0; i < m->observable_count; i++)
         count += m->observable[i].passes_final_time;
     if (m->search != NULL && m->search->carry.keeps_phase) {
