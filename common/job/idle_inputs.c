@@ -1,6 +1,7 @@
 /* See idle_inputs.h. */
 #include "common/job/idle_inputs.h"
 
+#include "common/job/noise_key.h"
 #include <string.h>
 #include <strings.h>
 
@@ -36,6 +37,8 @@ static void refuse_axis(struct job_reader *r, const struct json *v, const char *
 
 void idle_inputs_check_axes(struct job_reader *r, const struct json *root)
 {
+    if (job_has_seed_per_point(r->job)) /* any axis gives other random numbers */
+        return;
     struct name_index needed = {0};
     for (size_t i = 0; i < r->job->axis_count; i++) {
         const struct job_axis *axis = &r->job->axis[i];

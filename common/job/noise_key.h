@@ -12,6 +12,9 @@ bool job_has_noise(const struct job *job);
 /* Whether it has random events or variates. It must have its model. */
 bool job_has_draws(const struct job *job);
 
+/* Whether it has "seed": "point", so that results depend on their place. It must have its model. */
+bool job_has_seed_per_point(const struct job *job);
+
 /* sample(F, n) is stored like a Poincaré section, which a job with noise cannot have. Returns the
  * name of the last dimension of such outputs. */
 static inline const char *job_section_dimension(const struct job *job)

@@ -21,9 +21,10 @@ static struct node_list list_numbers(const struct sde *e)
     struct model *m = e->model;
     struct node_list list = {0};
     const struct model_noise *noise = m->noise;
-    const node_id step = noise->step != NODE_NONE ? noise->step : noise->seed; /* or any number */
-    node_list_append(&list,
-                     (node_id[]){noise->seed, step, noise->position, m->times.from, m->times.to},
+    const node_id unused = noise->position; /* or any number */
+    const node_id seed = noise->seed != NODE_NONE ? noise->seed : unused;
+    const node_id step = noise->step != NODE_NONE ? noise->step : unused;
+    node_list_append(&list, (node_id[]){seed, step, noise->position, m->times.from, m->times.to},
                      NUMBER_STATES);
     for (size_t i = 0; i < m->state_count; i++)
         node_list_add(&list, m->state[i].initial);
@@ -114,7 +115,8 @@ void mesh_load_numbers(struct mesh *mesh, const struct point_table *points, size
     evaluator_run(mesh->evaluator, &(struct evaluator_inputs){.parameter = mesh->parameter}, 1,
                   mesh->column, NULL);
     mesh->times = point_times_get(mesh->point_times, 0, points, point).value;
-    mesh->seed = mesh->number[NUMBER_SEED];
+    const bool is_by_place = mesh->scheme->sde.model->noise->seed == NODE_NONE;
+    mesh->seed = is_by_place ? (double)points->grid_index[point] : mesh->number[NUMBER_SEED];
     mesh->position = mesh->number[NUMBER_POSITION];
     mesh->stated_step = mesh->number[NUMBER_STEP];
     mesh->scan.from = mesh->number[NUMBER_FROM];
