@@ -4,6 +4,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/extremes.h"
+#include "common/model/analysis/perturbation.h"
 #include "common/simd/lanes.h"
 #include "common/simd/scalar.h"
 #include <math.h>
@@ -42,14 +43,18 @@ struct balance_lane {
     bool is_renewed;
 };
 
-struct balance *balance_create(size_t states, size_t lanes)
+struct balance *balance_create(size_t states, size_t tangents, size_t lanes)
 {
     struct balance *b = mem_alloc(1, sizeof *b);
     b->states = states;
+    b->tangents = tangents;
     b->lanes = lanes;
-    b->weight = lanes_array((2 * states + 1) * lanes + 8); /* a vector may read beyond one lane */
-    b->amplification = b->weight + states * lanes;
+    /* A vector may read beyond one lane. */
+    b->weight = lanes_array(((tangents + 1) * states + 1) * lanes + 8);
+    b->amplification = b->weight + tangents * states * lanes;
     b->due = b->amplification + states * lanes;
+    b->norm = mem_alloc(2 * tangents, sizeof *b->norm);
+    b->square = b->norm + tangents;
     b->lane = mem_alloc(lanes, sizeof *b->lane);
     for (size_t k = 0; k < lanes; k++)
         balance_reset(b, k);
@@ -61,6 +66,7 @@ void balance_destroy(struct balance *b)
     if (b == NULL)
         return;
     mem_free(b->weight);
+    mem_free(b->norm);
     mem_free(b->lane);
     mem_free(b);
 }
@@ -68,9 +74,99 @@ void balance_destroy(struct balance *b)
 void balance_reset(struct balance *b, size_t k)
 {
     b->lane[k].stage = BALANCE_PILOT;
-    for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
+    for (size_t place = k; place < b->tangents * b->states * b->lanes; place += b->lanes)
         b->weight[place] = 1;
 }
+
+/* ---- the tangents of a spectrum ---- */
+
+static double *select_tangent(const struct balance *b, double *tangents, size_t m)
+{
+    return tangents + m * b->states * b->lanes;
+}
+
+static double multiply_tangents(const struct balance *b, size_t k, const double *u, const double *v)
+{
+    double sum = 0;
+    for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
+        sum += (b->weight[place] * u[place]) * (b->weight[place] * v[place]);
+    return sum;
+}
+
+static double measure_norm(const struct balance *b, size_t k, const double *tangent)
+{
+    return sqrt(multiply_tangents(b, k, tangent, tangent));
+}
+
+static void scale_tangent(const struct balance *b, size_t k, double *tangent, double factor)
+{
+    for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
+        tangent[place] *= factor;
+}
+
+void balance_orthogonalise(const struct balance *b, size_t k, double *tangent)
+{
+    b->square[0] = multiply_tangents(b, k, tangent, tangent);
+    for (size_t m = 1; m < b->tangents; m++) {
+        double *v = select_tangent(b, tangent, m);
+        const double before = multiply_tangents(b, k, v, v);
+        for (size_t j = 0; j < m; j++) {
+            const double *u = select_tangent(b, tangent, j);
+            const double share =
+                b->square[j] > 0 ? multiply_tangents(b, k, u, v) / b->square[j] : 0;
+            for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
+                v[place] -= share * u[place];
+        }
+        b->square[m] = multiply_tangents(b, k, v, v);
+        if (b->square[m] < COLLAPSED_SHARE * COLLAPSED_SHARE * before) {
+            scale_tangent(b, k, v, 0);
+            b->square[m] = 0;
+        }
+    }
+}
+
+/* Makes the tangents orthogonal, and gives them the lengths in `norm`. */
+static void restore_norms(const struct balance *b, size_t k, double *tangent)
+{
+    balance_orthogonalise(b, k, tangent);
+    for (size_t m = 0; m < b->tangents; m++)
+        if (b->square[m] > 0)
+            scale_tangent(b, k, select_tangent(b, tangent, m), b->norm[m] / sqrt(b->square[m]));
+}
+
+/* Returns a component of a direction without any symmetry, which differs for each tangent. */
+static double choose_component(const struct balance *b, size_t m, size_t state)
+{
+    return perturbation_weigh(m * b->states + state);
+}
+
+static void start_spectrum(const struct balance *b, size_t k, double *tangent)
+{
+    for (size_t m = 0; m < b->tangents; m++) {
+        double *v = select_tangent(b, tangent, m);
+        for (size_t i = 0, place = k; m > 0 && i < b->states; i++, place += b->lanes)
+            v[place] = choose_component(b, m, i) / b->weight[place];
+        b->norm[m] = 1;
+    }
+    restore_norms(b, k, tangent);
+}
+
+/* The volumes that the tangents span stay the same, and so does the sum of the exponents. */
+static void renew_spectrum(const struct balance *b, size_t k, double *tangent)
+{
+    balance_orthogonalise(b, k, tangent);
+    for (size_t m = 0; m < b->tangents; m++) {
+        double *v = select_tangent(b, tangent, m);
+        b->norm[m] = sqrt(b->square[m]);
+        const double size = b->norm[m] / (2 * (double)b->states);
+        for (size_t i = 0, place = k; i < b->states; i++, place += b->lanes)
+            if (v[place] != 0)
+                v[place] += size * choose_component(b, m, i) / b->weight[place];
+    }
+    restore_norms(b, k, tangent);
+}
+
+/* ---- the weights ---- */
 
 void balance_start(struct balance *b, size_t k, double span, double *tangent)
 {
@@ -81,14 +177,8 @@ void balance_start(struct balance *b, size_t k, double span, double *tangent)
         b->amplification[place] = 1;
         tangent[place] /= b->weight[place];
     }
-}
-
-static double measure_norm(const struct balance *b, size_t k, const double *tangent)
-{
-    double square = 0;
-    for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
-        square += (b->weight[place] * tangent[place]) * (b->weight[place] * tangent[place]);
-    return sqrt(square);
+    if (b->tangents > 1)
+        start_spectrum(b, k, tangent);
 }
 
 /* A component that has vanished, as in a reset, stays 0. The new direction is the shorter one, so
@@ -99,9 +189,7 @@ static void renew_tangent(const struct balance *b, size_t k, double *tangent, do
     for (size_t i = 0, place = k; i < b->states; i++, place += b->lanes)
         if (tangent[place] != 0)
             tangent[place] += size / (sqrt((double)i + 1.3) * b->weight[place]);
-    const double factor = norm / measure_norm(b, k, tangent);
-    for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
-        tangent[place] *= factor;
+    scale_tangent(b, k, tangent, norm / measure_norm(b, k, tangent));
 }
 
 static void watch_for_decay(struct balance *b, size_t k, const struct balance_sample *s)
@@ -112,7 +200,9 @@ static void watch_for_decay(struct balance *b, size_t k, const struct balance_sa
         return;
     l->is_renewed =
         l->log_peak - l->log_trough > RENEWAL_GROWTH && l->log_peak - log_norm > RENEWAL_DECAY;
-    if (l->is_renewed)
+    if (l->is_renewed && b->tangents > 1)
+        renew_spectrum(b, k, s->tangent);
+    else if (l->is_renewed)
         renew_tangent(b, k, s->tangent, norm);
     l->log_peak = log_norm < l->log_trough ? log_norm : find_greater(log_norm, l->log_peak);
     l->log_trough = find_lesser(log_norm, l->log_trough);
@@ -164,6 +254,9 @@ static bool adjust_weights(struct balance *b, size_t k, double ratio)
         return false;
     for (size_t place = k; place < b->states * b->lanes; place += b->lanes)
         b->weight[place] /= b->amplification[place] * largest_weight;
+    const size_t next = b->states * b->lanes;
+    for (size_t place = next + k; place < b->tangents * next; place += b->lanes)
+        b->weight[place] = b->weight[place - next];
     return true;
 }
 

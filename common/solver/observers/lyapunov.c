@@ -1,6 +1,6 @@
-/* The largest Lyapunov exponent over a window: the slope of the chord of g(t), the logarithm of the
- * growth of a tangent vector. The error compares g with its means over BLOCKS equal blocks, and has
- * four parts:
+/* A Lyapunov exponent over a window: the slope of the chord of g(t), the logarithm of the growth of
+ * a tangent vector. The error compares g with its means over BLOCKS equal blocks, and has four
+ * parts:
  *
  * - g fluctuates within bounds, which dominates on regular attractors. The block means hardly do,
  * so this part is the difference between the slopes of the two chords.
@@ -20,7 +20,11 @@
  *   rates, and changes smoothly. Its derivative is about the square of their difference.
  *
  * Once the trajectory is known to be on a stable limit cycle, the long-run value is the cycle's
- * Floquet exponent, and the error is the distance from it. */
+ * Floquet exponent, and the error is the distance from it.
+ *
+ * The tangent k of a spectrum gives the exponent k. Over a finite window, the slopes of close
+ * exponents may come out in the wrong order. They are sorted, and the change adds to the error. */
+#include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/simd/scalar.h"
 #include "common/solver/observers/window.h"
@@ -63,12 +67,39 @@ struct lyapunov_workspace {
     struct growth_rows rows; /* the integral is over the open block */
     struct lyapunov_lane lane[OBSERVER_LANES_MAX];
     uint32_t waiting; /* lanes that have no first sample */
+    /* [tangent] rows: the growth at the first sample, at the end of the window, and at the end of
+     * the last step. The first owns the second, and the third is borrowed. */
+    double *first_growth, *last_growth;
+    const double *present_growth;
 };
 
 static void plan_lyapunov(struct observer_plan *plan, const struct observable *what, void *setup)
 {
-    (void)what, (void)setup;
+    (void)setup;
     plan->needs_growth = true;
+    if (plan->growth_tangents <= what->index)
+        plan->growth_tangents = what->index + 1;
+}
+
+static void create_lyapunov(struct observer *ob)
+{
+    struct lyapunov_workspace *w = ob->workspace;
+    const size_t count = ob->owner->plan->growth_tangents * ob->owner->lanes;
+    w->first_growth = mem_alloc(2 * count, sizeof *w->first_growth);
+    w->last_growth = w->first_growth + count;
+}
+
+static void destroy_lyapunov(struct observer *ob)
+{
+    mem_free(((struct lyapunov_workspace *)ob->workspace)->first_growth);
+}
+
+/* Copies a lane's growth of all tangents. NULL stands for the zeros of the initial time. */
+static void copy_growth(const struct observer *ob, size_t lane, double *to, const double *from)
+{
+    const size_t lanes = ob->owner->lanes;
+    for (size_t place = lane; place < ob->owner->plan->growth_tangents * lanes; place += lanes)
+        to[place] = from != NULL ? from[place] : 0;
 }
 
 static double find_elapsed(const struct observer *ob, size_t lane, double time)
@@ -97,9 +128,13 @@ static void close_block(struct lyapunov_workspace *w, size_t lane)
             (struct sample){l->block_start + length / 2, w->rows.integral[lane] / length};
 }
 
-static void begin_record(struct observer *ob, size_t lane, struct sample first)
+/* Begins at the end of a step, or at the initial time if the step is NULL. */
+static void begin_record(struct observer *ob, size_t lane, const struct dense_step *step)
 {
     struct lyapunov_workspace *w = ob->workspace;
+    copy_growth(ob, lane, w->first_growth, step != NULL ? step->log_growth : NULL);
+    const struct sample first = {step != NULL ? find_elapsed(ob, lane, step->end[lane]) : 0,
+                                 w->first_growth[ob->what->index * ob->owner->lanes + lane]};
     w->lane[lane].first = first;
     w->rows.elapsed[lane] = first.time;
     w->rows.growth[lane] = first.growth;
@@ -119,7 +154,7 @@ static bool start_lyapunov(struct observer *ob, size_t lane)
     if (!window_start(&l->window, ob, lane))
         return false;
     if (l->window.begin.value == w->rows.initial_time[lane])
-        begin_record(ob, lane, (struct sample){0, 0});
+        begin_record(ob, lane, NULL);
     return true;
 }
 
@@ -134,10 +169,12 @@ static bool ends_window(const struct observer *ob, const struct dense_step *step
 static void step_lyapunov(struct observer *ob, const struct dense_step *step, uint32_t lanes)
 {
     struct lyapunov_workspace *w = ob->workspace;
+    const struct dense_step own = {
+        .end = step->end, .log_growth = step->log_growth + ob->what->index * ob->owner->lanes};
+    w->present_growth = step->log_growth;
     for (uint32_t left = lanes & w->waiting; left != 0;) {
         const size_t lane = take_lane(&left);
-        const struct sample now = {find_elapsed(ob, lane, step->end[lane]), step->log_growth[lane]};
-        begin_record(ob, lane, ends_window(ob, step, lane) ? (struct sample){0, 0} : now);
+        begin_record(ob, lane, ends_window(ob, step, lane) ? NULL : step);
     }
     for (uint32_t left = lanes & step->on_kink; left != 0;) {
         const size_t lane = take_lane(&left);
@@ -145,9 +182,10 @@ static void step_lyapunov(struct observer *ob, const struct dense_step *step, ui
         const double middle = (l->window.begin.value + l->window.end.value) / 2;
         l->is_on_kink |= observer_precedes(ob, lane, middle, step->end[lane]);
     }
-    for (uint32_t left = ob->owner->kernel->add_growth(step, lanes, &w->rows); left != 0;) {
+    for (uint32_t left = ob->owner->kernel->add_growth(&own, lanes, &w->rows); left != 0;) {
         const size_t lane = take_lane(&left);
         if (ends_window(ob, step, lane)) {
+            copy_growth(ob, lane, w->last_growth, step->log_growth);
             observer_complete(ob, lane);
         } else {
             close_block(w, lane);
@@ -168,7 +206,7 @@ static void skip_lyapunov_cycles(struct observer *ob, size_t lane, const struct 
 {
     struct lyapunov_lane *l = &((struct lyapunov_workspace *)ob->workspace)->lane[lane];
     l->has_limit_cycle = true;
-    l->floquet_exponent = skip->exponent;
+    l->floquet_exponent = skip->exponent[ob->what->index];
 }
 
 /* ---- the error ---- */
@@ -294,25 +332,63 @@ static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct 
                                             integration_error};
 }
 
-static void finish_lyapunov(struct observer *ob, size_t lane, enum trajectory_end end)
+/* A tangent that has vanished has the least rise, also if it did so before the window. */
+static double measure_rise(const struct lyapunov_workspace *w, size_t place)
+{
+    return w->last_growth[place] == -INFINITY ? -(double)INFINITY
+                                              : w->last_growth[place] - w->first_growth[place];
+}
+
+/* Returns the rise over the window that has the observable's rank among those of all tangents. */
+static double select_rise(const struct observer *ob, size_t lane)
+{
+    const struct lyapunov_workspace *w = ob->workspace;
+    const size_t lanes = ob->owner->lanes, end = ob->owner->plan->growth_tangents * lanes;
+    double selected = INFINITY;
+    for (size_t place = lane; place < end; place += lanes) {
+        const double rise = measure_rise(w, place);
+        size_t greater = 0;
+        for (size_t other = lane; other < end; other += lanes)
+            greater += measure_rise(w, other) > rise;
+        selected = greater <= ob->what->index && rise < selected ? rise : selected;
+    }
+    return selected;
+}
+
+static struct uncertain compute_exponent(struct observer *ob, size_t lane)
 {
     struct lyapunov_workspace *w = ob->workspace;
     const struct lyapunov_lane *l = &w->lane[lane];
     const struct sample last = {w->rows.elapsed[lane], w->rows.growth[lane]};
+    const struct uncertain own = estimate_exponent(l, last, w->rows.steps[lane]);
+    if (ob->owner->plan->growth_tangents == 1 || isnan(own.value))
+        return own;
+    if (!observer_is_complete(ob, lane))
+        copy_growth(ob, lane, w->last_growth, w->present_growth);
+    const double sorted = select_rise(ob, lane) / (last.time - l->first.time);
+    return sorted == own.value ? own
+                               : (struct uncertain){sorted, own.error + fabs(sorted - own.value)};
+}
+
+static void finish_lyapunov(struct observer *ob, size_t lane, enum trajectory_end end)
+{
+    struct lyapunov_workspace *w = ob->workspace;
+    const struct lyapunov_lane *l = &w->lane[lane];
     if (!(w->waiting >> lane & 1))
         close_block(w, lane);
     if (l->is_on_kink || l->blocks < BLOCKS_MIN)
         observer_give_up(ob, lane, l->is_on_kink ? CAUSE_REST_ON_KINK : CAUSE_SHORT_WINDOW);
     const bool is_known =
         l->blocks > 0 && (observer_is_complete(ob, lane) || end == TRAJECTORY_STOPPED);
-    observer_store(ob, lane,
-                   is_known ? estimate_exponent(l, last, w->rows.steps[lane]) : missing_value(end));
+    observer_store(ob, lane, is_known ? compute_exponent(ob, lane) : missing_value(end));
 }
 
 const struct observer_kind lyapunov_observer = {.workspace_bytes =
                                                     sizeof(struct lyapunov_workspace),
                                                 .ignores_errors = true,
                                                 .plan = plan_lyapunov,
+                                                .create = create_lyapunov,
+                                                .destroy = destroy_lyapunov,
                                                 .start = start_lyapunov,
                                                 .step = step_lyapunov,
                                                 .begin_cycle = begin_lyapunov_cycle,

@@ -22,13 +22,13 @@ static struct node_test compile_test(struct coincidence_tests *t, const struct m
 
 /* Each backward pass over the graph follows 64 readers. */
 static void find_readers(struct coincidence_tests *t, const struct model *m,
-                         const struct conditions *c)
+                         const struct conditions *c, size_t states)
 {
     const struct expr_graph *g = &m->graph;
     uint64_t *storage = mem_alloc(g->count + 1, sizeof *storage), *bits = storage + 1;
     t->observer_bit = c->moving_count;
     t->words = t->observer_bit / 64 + 1;
-    t->readers = mem_alloc(2 * m->state_count * t->words, sizeof *t->readers); /* and a tangent */
+    t->readers = mem_alloc(states * t->words + 1, sizeof *t->readers);
     for (size_t word = 0; word < t->words; word++) {
         memset(bits, 0, g->count * sizeof *bits);
         for (size_t j = 64 * word; j < c->moving_count && j / 64 == word; j++)
@@ -113,14 +113,14 @@ static void compile_reset_jumps(struct coincidence_tests *t, struct model *m,
 }
 
 void coincidence_tests_init(struct coincidence_tests *t, struct model *m,
-                            const struct conditions *c)
+                            const struct conditions *c, size_t states)
 {
     *t = (struct coincidence_tests){.reset_jumps = mem_alloc(c->count, sizeof *t->reset_jumps),
                                     .condition_count = c->count};
     compile_observables(t, m);
     if (c->count == 0)
         return;
-    find_readers(t, m, c);
+    find_readers(t, m, c, states);
     compile_reset_jumps(t, m, c);
 }
 

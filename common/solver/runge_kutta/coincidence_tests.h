@@ -26,9 +26,9 @@ struct coincidence_tests {
     size_t condition_count, largest_count;
 };
 
-/* Borrows the model, and adds nodes to its graph. */
+/* Borrows the model, and adds nodes to its graph. `states` includes any tangents. */
 void coincidence_tests_init(struct coincidence_tests *t, struct model *m,
-                            const struct conditions *c);
+                            const struct conditions *c, size_t states);
 void coincidence_tests_fini(struct coincidence_tests *t);
 
 /* Whether a reset changes a state that has the bit among its readers. */

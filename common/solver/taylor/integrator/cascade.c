@@ -21,7 +21,8 @@ void cascade_save(struct system_work *w)
     FOR_LANES (k, w->shifted & w->live) {
         copy_lane(w, w->saved_tangent, w->tangent, w->tangent_count * w->state_count, k);
         copy_lane(w, w->saved_local, w->local, w->state_count, k);
-        w->lane[k].cascade = (struct cascade){w->program.time[k], w->growth_exponent[k]};
+        copy_lane(w, w->saved_exponent, w->growth_exponent, count_growth_tangents(w), k);
+        w->lane[k].cascade.time = w->program.time[k];
         if ((w->in_trial & lane_bit(k)) != 0) {
             struct cycle_errors *e = &w->cycle[k].errors;
             memcpy(e->saved_image, e->image, sizeof e->image);
@@ -37,7 +38,7 @@ bool cascade_continue(struct system_work *w, size_t k)
         return false;
     copy_lane(w, w->tangent, w->saved_tangent, w->tangent_count * w->state_count, k);
     copy_lane(w, w->local, w->saved_local, w->state_count, k);
-    w->growth_exponent[k] = c->growth_exponent;
+    copy_lane(w, w->growth_exponent, w->saved_exponent, count_growth_tangents(w), k);
     if ((w->in_trial & lane_bit(k)) != 0) {
         struct cycle_errors *e = &w->cycle[k].errors;
         memcpy(e->image, e->saved_image, sizeof e->image);

@@ -14,7 +14,8 @@
  *   must map that ellipsoid into itself, with its local errors and the gap between its ends added.
  *   By induction, the errors of the trial then hold for all later cycles.
  * - If a Lyapunov exponent is wanted, the largest Floquet exponent must be negative. It is found
- *   from the growth tangent at three samples, by Prony's method.
+ *   from the growth tangent at three samples, by Prony's method. With two states, the second
+ *   exponent follows from the growth of an area. No cycles are skipped for other spectra.
  *
  * The lane then moves ahead by as many cycles as the observers and the scheduled events allow. A
  * trial that fails changes neither the state nor the tangents. */
@@ -29,7 +30,8 @@ struct cycle_sample {
     cycle_vector state;
     cycle_vector growth; /* the growth tangent is this times 2^growth_exponent */
     double growth_exponent;
-    uint64_t armed; /* a bit for each event whose condition is false */
+    double log_area; /* between the two growth tangents of a spectrum */
+    uint64_t armed;  /* a bit for each event whose condition is false */
 };
 
 /* The errors during a trial. Matrices are stored by columns, as the tangents are. */
@@ -70,7 +72,7 @@ struct cycle_gap {
 struct cycle_verdict {
     double count; /* of the cycles that can be skipped */
     double error_factor, time_error;
-    struct uncertain growth; /* the logarithm of the largest Floquet multiplier */
+    struct uncertain growth[2]; /* the logarithms of the largest Floquet multipliers */
 };
 
 /* The period in a variable; 0 if there is none. */

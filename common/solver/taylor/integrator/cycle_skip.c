@@ -44,16 +44,18 @@ static double move_lane(struct system_work *w, size_t k, double count, double er
 }
 
 /* Makes the start of the trial the only sample, one cycle before the lane's new time. */
-static void restart_samples(struct system_work *w, size_t k, double count, double growth)
+static void restart_samples(struct system_work *w, size_t k, const struct cycle_verdict *v)
 {
     struct cycle_lane *c = &w->cycle[k];
     struct cycle_sample *s = &c->sample[0];
     *s = c->first;
     s->index = c->index - cycle_count_periods(c);
     s->time = cycle_find_time(c, s->index);
-    s->growth_exponent += count * growth / M_LN2;
+    s->growth_exponent += v->count * v->growth[0].value / M_LN2;
+    if (count_growth_tangents(w) == 2)
+        s->log_area += v->count * (v->growth[0].value + v->growth[1].value);
     for (size_t i = 0; i < w->state_count; i++)
-        s->state[i] += count * c->turns[i] * cycle_read_period(w, k, i).value;
+        s->state[i] += v->count * c->turns[i] * cycle_read_period(w, k, i).value;
     c->sample_count = 1;
     c->stride = cycle_count_periods(c);
     c->patience = 0;
@@ -63,12 +65,14 @@ bool cycle_skip_repetitions(struct system_work *w, size_t k, const struct cycle_
 {
     const double length = fabs(cycle_find_length(&w->cycle[k]).value);
     const double drift = move_lane(w, k, v->count, v->error_factor);
-    const struct cycle_skip skip = {
-        .count = v->count,
-        .end = w->program.time[k],
-        .time_error = drift + v->count * v->time_error,
-        .exponent = {v->growth.value / length, v->growth.error / length}};
-    w->growth_exponent[k] += v->count * v->growth.value / M_LN2;
-    restart_samples(w, k, v->count, v->growth.value);
+    struct cycle_skip skip = {.count = v->count,
+                              .end = w->program.time[k],
+                              .time_error = drift + v->count * v->time_error};
+    for (size_t m = 0; m < count_growth_tangents(w); m++) {
+        skip.exponent[m] =
+            (struct uncertain){v->growth[m].value / length, v->growth[m].error / length};
+        row_of(w, w->growth_exponent, m)[k] += v->count * v->growth[m].value / M_LN2;
+    }
+    restart_samples(w, k, v);
     return observers_skip_cycles(w->observers, k, &skip);
 }

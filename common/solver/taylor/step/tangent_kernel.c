@@ -156,38 +156,39 @@ static inline bits fits_single(struct range r)
 /* A state that acts on no other, such as an integral, may dominate the growth tangent. The other
  * components would then decay without limit, and could not show an instability that sets in later.
  * They keep a least size, which is smaller for a state of smaller amplitude. */
-static void raise_components(struct system_work *w, size_t at, bits lanes)
+static void raise_components(struct system_work *w, size_t m, size_t at, bits lanes)
 {
     vector amplitude = all(0), norm = all(0);
     for (size_t i = 0; i < w->state_count; i++) {
         const vector weight = load(growth_weight_of(w, i), at);
         amplitude = larger(weight * load(row_of(w, w->peak, i), at), amplitude);
-        norm = larger(weight * absolute(load(tangent_of(w, w->error_tangents, i), at)), norm);
+        norm = larger(weight * absolute(load(tangent_of(w, m, i), at)), norm);
     }
     const vector least = keep(lanes, COMPONENT_MIN * norm);
     for (size_t i = 0; i < w->state_count; i++) {
-        double *row = tangent_of(w, w->error_tangents, i);
+        double *row = tangent_of(w, m, i);
         const vector v = load(row, at);
         const vector own = least * (load(row_of(w, w->peak, i), at) / amplitude);
         store(row, at, choose((absolute(v) < own) & (v != 0), choose(v < 0, -own, own), v));
     }
 }
 
-/* Scales the growth tangent by a power of two, so that its size stays near 1. */
-static struct range renormalise(struct system_work *w, size_t at)
+/* Scales a growth tangent by a power of two, so that its size stays near 1. */
+static struct range renormalise(struct system_work *w, size_t m, size_t at)
 {
     struct range range = {.smallest = all(INFINITY)};
     for (size_t i = 0; i < w->state_count; i++)
-        extend_range(&range, absolute(load(tangent_of(w, w->error_tangents, i), at)));
+        extend_range(&range, absolute(load(tangent_of(w, m, i), at)));
     const bits is_uneven = range.smallest < COMPONENT_MIN * range.largest;
     if (any(is_uneven))
-        raise_components(w, at, is_uneven);
+        raise_components(w, m, at, is_uneven);
     vector shrink = rough_reciprocal(range.largest);
     for (size_t i = 0; i < w->state_count; i++) {
-        double *v = tangent_of(w, w->error_tangents, i);
+        double *v = tangent_of(w, m, i);
         store(v, at, load(v, at) * shrink);
     }
-    store(w->growth_exponent, at, load(w->growth_exponent, at) - rough_log2(shrink));
+    double *exponent = row_of(w, w->growth_exponent, m - w->error_tangents);
+    store(exponent, at, load(exponent, at) - rough_log2(shrink));
     return range;
 }
 
@@ -271,8 +272,8 @@ static uint32_t inject(struct system_work *w)
     w->fit_single = w->live;
     FOR_VECTORS (at, w->live) {
         bits fits = w->error_tangents > 0 ? update_errors(w, at, &large) : ~(bits){0};
-        if (w->tangent_count > w->error_tangents)
-            fits &= fits_single(renormalise(w, at));
+        for (size_t m = w->error_tangents; m < w->tangent_count; m++)
+            fits &= fits_single(renormalise(w, m, at));
         w->fit_single &= ~(find_lanes(~fits) << at);
     }
     return large & tracked;
@@ -317,22 +318,78 @@ static void seed_errors(struct system_work *w)
     }
 }
 
+/* ---- Lyapunov exponents ---- */
+
+static inline vector multiply_tangents(const struct system_work *w, size_t a, size_t b, size_t at)
+{
+    const double *u = tangent_of(w, a, 0), *v = tangent_of(w, b, 0);
+    vector sum = all(0);
+    for (size_t place = at; place < w->state_count * row_length(w); place += row_length(w)) {
+        const vector weight = load(w->balance->weight, place);
+        sum += (load(u, place) * weight) * (load(v, place) * weight);
+    }
+    return sum;
+}
+
+/* Subtracts a multiple of the tangent j from the tangent m. */
+static inline void subtract_tangent(struct system_work *w, size_t m, size_t j, size_t at,
+                                    vector factor, bits lanes)
+{
+    double *v = tangent_of(w, m, 0), *shift = row_of(w, w->time_shift, m);
+    const double *u = tangent_of(w, j, 0);
+    for (size_t place = at; place < w->state_count * row_length(w); place += row_length(w))
+        store_lanes(v, place, lanes, load(v, place) - factor * load(u, place));
+    const uint32_t shifted = w->shifted | w->mid_jump;
+    if (shifted != 0)
+        store_lanes(shift, at, lanes & lane_mask(shifted, at),
+                    load(shift, at) - factor * load(row_of(w, w->time_shift, j), at));
+}
+
+/* The innermost loops are over the vectors, whose chains of operations are independent. */
+static void orthogonalise_tangent(struct system_work *w, size_t m, uint32_t lanes)
+{
+    double *square = row_of(w, w->growth_square, m - w->error_tangents);
+    _Alignas(64) tape_row removed;
+    FOR_VECTORS (at, lanes)
+        store(removed, at, all(0));
+    for (size_t j = w->error_tangents; j < m; j++)
+        FOR_VECTORS (at, lanes) {
+            const vector other = load(row_of(w, w->growth_square, j - w->error_tangents), at);
+            const vector product = multiply_tangents(w, j, m, at);
+            const vector factor = keep(other > 0, product / other);
+            subtract_tangent(w, m, j, at, factor, lane_mask(lanes, at));
+            store(removed, at, load(removed, at) + factor * product);
+        }
+    FOR_VECTORS (at, lanes) {
+        const vector own = multiply_tangents(w, m, m, at);
+        const bits has_collapsed =
+            lane_mask(lanes, at) & (own < COLLAPSED_SHARE * COLLAPSED_SHARE * load(removed, at));
+        if (any(has_collapsed))
+            subtract_tangent(w, m, m, at, all(1), has_collapsed);
+        store(square, at, keep(~has_collapsed, own));
+    }
+}
+
+static void orthogonalise(struct system_work *w, uint32_t lanes)
+{
+    for (size_t m = w->error_tangents; lanes != 0 && m < w->tangent_count; m++)
+        orthogonalise_tangent(w, m, lanes);
+}
+
 static void measure_growth(struct system_work *w)
 {
-    for (size_t at = 0; at < row_length(w); at += WIDTH) {
-        vector square = all(0);
-        for (size_t i = 0; i < w->state_count; i++) {
-            vector v =
-                load(tangent_of(w, w->error_tangents, i), at) * load(growth_weight_of(w, i), at);
-            square += v * v;
-        }
-        store(w->log_growth, at, square);
-    }
-    elementary_log(row_length(w), w->log_growth, w->log_growth);
-    for (size_t at = 0; at < row_length(w); at += WIDTH)
+    const size_t end = count_growth_tangents(w) * row_length(w);
+    for (size_t m = w->error_tangents; m < w->tangent_count; m++)
+        for (size_t at = 0; at < row_length(w); at += WIDTH)
+            store(row_of(w, w->log_growth, m - w->error_tangents), at,
+                  multiply_tangents(w, m, m, at));
+    elementary_log(end, w->log_growth, w->log_growth);
+    for (size_t at = 0; at < end; at += WIDTH)
         store(w->log_growth, at,
               0.5 * load(w->log_growth, at) + M_LN2 * load(w->growth_exponent, at));
 }
 
-ISA_DEFINE(tangent_kernel) = {
-    .inject = inject, .seed = seed_errors, .measure_growth = measure_growth};
+ISA_DEFINE(tangent_kernel) = {.inject = inject,
+                              .seed = seed_errors,
+                              .orthogonalise = orthogonalise,
+                              .measure_growth = measure_growth};

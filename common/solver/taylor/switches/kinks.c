@@ -139,18 +139,17 @@ static bool rests_freely(const struct system_work *w, const struct monitor *m, s
     if ((m->side[k] != 0 && !rests_on_level(w, g, k)) || w->step[k] == 0)
         return false;
     for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
-        is_free |= d->value[k] != 0 && w->program.rhs[d->state].partial_count > 0 &&
-                   tangent_of(w, w->error_tangents, d->state)[k] != 0 &&
-                   !surfaces_constrain(w, d->state, k);
+        for (size_t j = w->error_tangents; j < w->tangent_count; j++)
+            is_free |= d->value[k] != 0 && w->program.rhs[d->state].partial_count > 0 &&
+                       tangent_of(w, j, d->state)[k] != 0 && !surfaces_constrain(w, d->state, k);
     return is_free;
 }
 
-/* Returns the lanes on which the rate of the growth tangent differs between a side and their own.
+/* Returns the lanes on which the rate of a growth tangent differs between a side and their own.
  */
 static uint32_t compare_growth(struct system_work *w, const struct monitor *m, uint32_t lanes,
-                               double side)
+                               double side, const double *growth)
 {
-    const double *growth = tangent_of(w, w->error_tangents, 0);
     tape_row own;
     FOR_LANES (k, lanes)
         own[k] = m->side[k];
@@ -179,7 +178,8 @@ uint32_t kinks_check_growth(struct system_work *w)
         FOR_LANES (k, m->kind == GRAPH_SIGN && m->uses_state ? w->observed & ~w->bridging : 0)
             lanes |= rests_freely(w, m, k) ? lane_bit(k) : 0;
         for (int side = -1; lanes != 0 && side <= 1; side += 2)
-            on_kink |= compare_growth(w, m, lanes, side);
+            for (size_t j = w->error_tangents; j < w->tangent_count; j++)
+                on_kink |= compare_growth(w, m, lanes, side, tangent_of(w, j, 0));
     }
     return on_kink;
 }
