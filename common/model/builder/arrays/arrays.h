@@ -13,6 +13,7 @@
  *   declarations.c  the indices, and the arrays with their shapes
  *   expansion.c     the expanded description
  *   subscripts.c    indices and elements in an expression
+ *   swept_element.c an element that parameters select
  *   sum.c           sum(term, k), max(term, k) and min(term, k)
  *
  * Functions that return an int fail as those of builder.h do. */
@@ -160,9 +161,14 @@ struct expr_word subscripts_name(struct arrays_builder *a, const struct array *a
 int subscripts_parse_element(struct builder *b, struct array *array, struct expr_word *w,
                              size_t *element);
 /* If *w is an array, parses its subscripts and extends *w over them. Sets *name to the name of the
- * element, or else to *w. If the element is a number, *name is empty and *out is set instead. */
+ * element, or else to *w. If the element is a number or is swept, *name is empty and *out is set.
+ */
 int subscripts_parse(struct builder *b, struct expr_word *w, struct expr_word *name,
                      struct expr_value *out);
+/* The same for an element whose subscripts are known and valid. */
+int subscripts_read_element(struct builder *b, const struct array *array, struct expr_word written,
+                            const double subscript[ARRAY_RANK_MAX], struct expr_word *name,
+                            struct expr_value *out);
 /* Before the argument of a function of time: refuses y[j], where y is probably meant as an array.
  */
 int subscripts_check_time(struct builder *b, struct expr_word w);

@@ -1,6 +1,7 @@
 /* See arrays.h. An index is a constant, so the graph folds a subscript into a number. */
 #include "common/model/builder/arrays/arrays.h"
 
+#include "common/model/builder/arrays/swept_element.h"
 #include <math.h>
 #include <stdio.h>
 
@@ -95,7 +96,9 @@ static void extend_reach(const struct arrays_builder *a, struct expr_word subscr
         reach->constant = (size_t)value + 1;
 }
 
-static int parse_subscript(struct builder *b, const char *open, double *value, struct reach *reach)
+/* Only a caller that provides `swept` accepts a subscript that depends on parameters. */
+static int parse_subscript(struct builder *b, const char *open, double *value, node_id *swept,
+                           struct reach *reach)
 {
     struct expr_parser *p = &b->parser;
     struct expr_value x;
@@ -103,8 +106,16 @@ static int parse_subscript(struct builder *b, const char *open, double *value, s
     const char *start = p->at;
     if (parse_nested(p, open, BIND_ALL, &x) != 0)
         return -1;
-    if (x.node.im != NODE_NONE || p->graph->node[x.node.re].op != NODE_CONSTANT) {
-        parse_fail(p, start, "a subscript must be a constant integer");
+    const struct expr_node *n = &p->graph->node[x.node.re];
+    if (swept != NULL && x.node.im == NODE_NONE && n->op != NODE_CONSTANT &&
+        (n->uses & (USES_TIME | USES_STATE | USES_OBSERVABLE)) == 0) {
+        *swept = x.node.re;
+        reach->index = SIZE_MAX;
+        return 0;
+    }
+    if (x.node.im != NODE_NONE || n->op != NODE_CONSTANT) {
+        parse_fail(p, start, "a subscript must be a constant integer%s",
+                   swept != NULL ? ", or depend only on parameters" : "");
         return err_hint(p->err, "use names from \"index\" and constants; to sweep the choice of an "
                                 "element, write sum((k == m)*x[k], k)");
     }
@@ -114,7 +125,7 @@ static int parse_subscript(struct builder *b, const char *open, double *value, s
 }
 
 static int parse_brackets(struct builder *b, struct array *array, struct expr_word *w,
-                          double subscript[ARRAY_RANK_MAX])
+                          double subscript[ARRAY_RANK_MAX], node_id *swept)
 {
     struct expr_parser *p = &b->parser;
     const char *open = p->at++;
@@ -124,7 +135,8 @@ static int parse_brackets(struct builder *b, struct array *array, struct expr_wo
             refuse_rank(b, array);
             return build_place(b, w->at);
         }
-        if (parse_subscript(b, open, &subscript[rank], &array->reach[rank]) != 0)
+        if (parse_subscript(b, open, &subscript[rank], swept != NULL ? swept + rank : NULL,
+                            &array->reach[rank]) != 0)
             return -1;
         rank++;
     } while (parse_accept(p, ','));
@@ -185,9 +197,9 @@ static struct expr_value read_sparse(struct expr_graph *g, const struct array *a
 }
 
 static int read_subscripts(struct builder *b, struct array *array, struct expr_word *w,
-                           double subscript[ARRAY_RANK_MAX])
+                           double subscript[ARRAY_RANK_MAX], node_id *swept)
 {
-    return parse_peek(&b->parser) == '[' ? parse_brackets(b, array, w, subscript)
+    return parse_peek(&b->parser) == '[' ? parse_brackets(b, array, w, subscript, swept)
                                          : imply_subscripts(b, array, *w, subscript);
 }
 
@@ -201,22 +213,16 @@ int subscripts_parse_element(struct builder *b, struct array *array, struct expr
                              size_t *element)
 {
     double subscript[ARRAY_RANK_MAX] = {0};
-    if (read_subscripts(b, array, w, subscript))
+    if (read_subscripts(b, array, w, subscript, NULL))
         return -1;
     *element = locate_element(array, subscript);
     return 0;
 }
 
-int subscripts_parse(struct builder *b, struct expr_word *w, struct expr_word *name,
-                     struct expr_value *out)
+int subscripts_read_element(struct builder *b, const struct array *array, struct expr_word written,
+                            const double subscript[ARRAY_RANK_MAX], struct expr_word *name,
+                            struct expr_value *out)
 {
-    struct array *array = arrays_find(b->arrays, *w);
-    double subscript[ARRAY_RANK_MAX] = {0};
-    *name = *w;
-    if (array == NULL)
-        return 0;
-    if (read_subscripts(b, array, w, subscript))
-        return -1;
     const size_t row = (size_t)subscript[0], column = (size_t)subscript[1];
     const size_t element = locate_element(array, subscript);
     if (array->numbers == NULL || array->has_symbols) {
@@ -225,13 +231,29 @@ int subscripts_parse(struct builder *b, struct expr_word *w, struct expr_word *n
             return 0;
         const struct symbol *s = symbols_find(b, *name);
         if (s != NULL || array->numbers == NULL)
-            return check_symbol(b, s, *w, *name);
+            return check_symbol(b, s, written, *name);
     }
     *out = array->numbers->is_sparse
                ? read_sparse(b->parser.graph, array, row, column)
                : value_real(node_constant(b->parser.graph, array->numbers->value[element]));
     name->len = 0;
     return 0;
+}
+
+int subscripts_parse(struct builder *b, struct expr_word *w, struct expr_word *name,
+                     struct expr_value *out)
+{
+    struct array *array = arrays_find(b->arrays, *w);
+    struct swept_subscripts s = {.node = {NODE_NONE, NODE_NONE}};
+    *name = *w;
+    if (array == NULL)
+        return 0;
+    if (read_subscripts(b, array, w, s.constant, array->kind == ARRAY_VALUES ? s.node : NULL))
+        return -1;
+    if (s.node[0] == NODE_NONE && s.node[1] == NODE_NONE)
+        return subscripts_read_element(b, array, *w, s.constant, name, out);
+    name->len = 0;
+    return swept_element_select(b, array, *w, &s, out);
 }
 
 int subscripts_check_time(struct builder *b, struct expr_word w)

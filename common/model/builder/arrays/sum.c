@@ -174,6 +174,14 @@ static int add_term(struct builder *b, struct sum *s, size_t k)
     return combine(b, s, &x);
 }
 
+static int add_all_terms(struct builder *b, struct sum *s)
+{
+    for (size_t k = 0; k < b->arrays->index_size[s->index]; k++)
+        if (add_term(b, s, k) != 0)
+            return -1;
+    return 0;
+}
+
 /* Adds the terms along a row or a column of a sparse coefficient. */
 OWN_STACK_FRAME static int add_line(struct builder *b, struct sum *s, const struct pattern *p,
                                     unsigned dimension)
@@ -184,6 +192,8 @@ OWN_STACK_FRAME static int add_line(struct builder *b, struct sum *s, const stru
     if (parse_part(b, s, p->name.at, BIND_OPERAND, &x) != 0 ||
         parse_part(b, s, p->subscript[dimension].text.at, BIND_ALL, &x) != 0)
         return -1;
+    if (b->m->graph.node[x.node.re].op != NODE_CONSTANT) /* the line is swept */
+        return add_all_terms(b, s);
     const size_t line = (size_t)b->m->graph.node[x.node.re].value;
     const struct sparse_entry *entry =
         sparse_seek(&arrays_find(b->arrays, p->name)->sparse, dimension, line, 0);
@@ -227,10 +237,7 @@ static int add_terms(struct builder *b, struct sum *s)
             if (p.subscript[1 - d].index == s->index && !(p.subscript[d].indices >> s->index & 1))
                 return add_line(b, s, &p, d);
     }
-    for (size_t k = 0; k < a->index_size[s->index]; k++)
-        if (add_term(b, s, k) != 0)
-            return -1;
-    return 0;
+    return add_all_terms(b, s);
 }
 
 /* After a failure the index keeps its value, for the message. */
