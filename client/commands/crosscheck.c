@@ -7,13 +7,14 @@
 
 enum { POINTS_DEFAULT = 50, POINTS_MAX = 10000 };
 
-enum verdict { VERDICT_AGREES, VERDICT_DISAGREES, VERDICT_UNCHECKED };
+enum verdict { VERDICT_AGREES, VERDICT_DISAGREES, VERDICT_COMPARED, VERDICT_UNCHECKED };
 
 static const struct {
     const char *name;
     int exit_code;
 } verdicts[] = {[VERDICT_AGREES] = {"agrees", 0},
                 [VERDICT_DISAGREES] = {"disagrees", 12},
+                [VERDICT_COMPARED] = {"compared", 0},
                 [VERDICT_UNCHECKED] = {"unchecked", 13}};
 
 static const struct {
@@ -56,6 +57,8 @@ static enum verdict judge_output(const struct output_comparison *o)
 {
     if (o->disagreeing > 0)
         return VERDICT_DISAGREES;
+    if (o->compared > 0)
+        return VERDICT_COMPARED;
     return o->agreeing > 0 ? VERDICT_AGREES : VERDICT_UNCHECKED;
 }
 
@@ -76,17 +79,13 @@ static double find_coordinate(const struct job *job, uint64_t point, size_t axis
     return job->axis[axis].values.values[place[axis]];
 }
 
-static void print_disagreement(const struct report *r, size_t k)
+static void print_worst_case(const struct report *r, size_t k)
 {
     const struct job *job = r->job;
-    const struct output_comparison *o = &r->comparison.output[k];
-    const char *reference = references[r->comparison.reference].name;
-    const struct compared_number *n = &o->largest;
+    const struct compared_number *n = &r->comparison.output[k].largest;
     char text[NUMBER_TEXT];
-    printf("The output %s disagrees with %s in %zu of %zu numbers. In the worst case, hillsweep "
-           "gives %.17g, but %s gives %.17g",
-           job->outputs[k].name, reference, o->disagreeing, o->disagreeing + o->agreeing, n->stored,
-           reference, n->reference);
+    printf(" In the worst case, hillsweep gives %.17g, but %s gives %.17g", n->stored,
+           references[r->comparison.reference].name, n->reference);
     for (size_t i = 0; i < job->axis_count; i++) {
         number_format(find_coordinate(job, n->point, i), text);
         printf("%s %s = %s", i == 0 ? " at" : ",", job->axis[i].name, text);
@@ -101,22 +100,44 @@ static void print_disagreement(const struct report *r, size_t k)
     printf(".\n");
 }
 
+static void print_differences(const struct report *r, size_t k)
+{
+    const struct output_comparison *o = &r->comparison.output[k];
+    const char *name = r->job->outputs[k].name, *other = references[r->comparison.reference].name;
+    if (o->disagreeing > 0)
+        printf("The output %s disagrees with %s in %zu of %zu numbers.", name, other,
+               o->disagreeing, o->disagreeing + o->agreeing);
+    else if (o->compared > 0)
+        printf("The output %s has no error estimates. Its differences from %s have the median "
+               "%.1e, and 90 %% of them are at most %.1e.",
+               name, other, o->median, o->ninth_decile);
+    if (o->disagreeing > 0 || (o->compared > 0 && o->largest.difference > 0))
+        print_worst_case(r, k);
+    else if (o->compared > 0)
+        printf("\n");
+}
+
 static void print_table(const struct report *r)
 {
     printf("%-16s %8s %11s %13s %12s  %s\n", "OUTPUT", "CHECKED", "DIFFERENCE", "STATED ERROR",
            references[r->comparison.reference].error_title, "VERDICT");
     for (size_t k = 0; k < r->job->output_count; k++) {
         const struct output_comparison *o = &r->comparison.output[k];
-        printf("%-16s %8zu ", r->job->outputs[k].name, o->agreeing + o->disagreeing);
+        const size_t checked = o->agreeing + o->disagreeing + o->compared;
+        printf("%-16s %8zu ", r->job->outputs[k].name, checked);
         if (judge_output(o) == VERDICT_UNCHECKED)
             printf("%11s %13s %12s", "-", "-", "-");
+        else if (o->compared > 0 && r->comparison.reference != REFERENCE_GSL)
+            printf("%11.1e %13s %12s", o->largest.difference, "-", "-");
+        else if (o->compared > 0)
+            printf("%11.1e %13s %12.1e", o->largest.difference, "-", o->largest.uncertainty);
         else
             printf("%11.1e %13.1e %12.1e", o->largest.difference, o->largest.stated,
                    o->largest.uncertainty);
         const size_t all = r->sample->count * job_output_values(r->job, k);
         printf("  %s", verdicts[judge_output(o)].name);
-        if (judge_output(o) == VERDICT_AGREES && o->agreeing < all)
-            printf(" in part: %zu of %zu values not checked", all - o->agreeing, all);
+        if (o->disagreeing == 0 && checked > 0 && checked < all)
+            printf(" in part: %zu of %zu values not checked", all - checked, all);
         printf("\n");
     }
 }
@@ -146,8 +167,7 @@ static void print_plain(const struct session *s, const struct report *r)
                             o->unchecked[i] - (i == UNCHECKED_GSL_INACCURATE ? o->undecided : 0),
                             reasons[i].text);
         print_unchecked(r->job->outputs[k].name, o->undecided, undecided_reason);
-        if (o->disagreeing > 0)
-            print_disagreement(r, k);
+        print_differences(r, k);
     }
     if (r->comparison.gsl_failure[0] != '\0')
         printf("The first point that %s could not solve: %s\n",
@@ -189,6 +209,12 @@ static void print_json(const struct session *s, const struct report *r)
         message_put_string(out, "verdict", verdicts[judge_output(o)].name);
         message_put_integer(out, "agreeing", (int64_t)o->agreeing);
         message_put_integer(out, "disagreeing", (int64_t)o->disagreeing);
+        if (o->compared > 0) {
+            cJSON *differences = message_put_object(out, "differences");
+            message_put_integer(differences, "count", (int64_t)o->compared);
+            message_put_number(differences, "median", o->median);
+            message_put_number(differences, "ninth_decile", o->ninth_decile);
+        }
         message_put_integer(out, "gsl_undecided", (int64_t)o->undecided);
         cJSON *unchecked = message_put_object(out, "unchecked");
         for (size_t i = 0; i < UNCHECKED_REASONS; i++)

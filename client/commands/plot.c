@@ -208,9 +208,9 @@ static int read_field(struct part *p, size_t k, uint64_t first, size_t count, co
 {
     struct panel *panel = &p->panels[k];
     size_t each = p->points.values[k], all = count * each;
-    bool has_errors = p->source.job->errors && !p->points.is_error[k];
+    bool has_errors = !p->points.is_error[k];
     if (points_values(&p->points, k, first, count, status, values, err) ||
-        (has_errors && points_errors(&p->points, k, first, count, status, errors, err)))
+        (has_errors && points_errors_to_draw(&p->points, k, first, count, status, errors, err)))
         return -1;
     raster_add(&panel->raster, all, (const double *)values->data,
                has_errors ? (const float *)errors->data : NULL, status, each);
@@ -734,13 +734,16 @@ static void open_panel(const struct part *p, size_t k)
         panel->wish.scale = p->points.is_error[k] ? SCALE_LOG : SCALE_LINEAR;
     }
     open_raster(p, k);
-    bool has_errors = job->errors && !p->points.is_error[k];
+    panel->raster.lacks_errors = panel->wish.lacks_errors = !job->errors;
+    bool has_errors = !p->points.is_error[k];
     panel->family =
         &plot->families[(locate_plot(p, k) * fields + k % fields) * layers + p->number % layers];
-    if (has_family(plot, k))
+    if (has_family(plot, k)) {
         family_init(panel->family, &p->view, name_output(p, k), has_errors);
-    else if (get_type(plot, k) == FIGURE_HISTOGRAM)
+        panel->family->lacks_errors = !job->errors;
+    } else if (get_type(plot, k) == FIGURE_HISTOGRAM) {
         panel->values = mem_alloc(view_count(&p->view), sizeof *panel->values);
+    }
     if (panel->values && has_errors)
         panel->errors = mem_alloc(view_count(&p->view), sizeof *panel->errors);
 }

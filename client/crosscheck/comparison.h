@@ -15,13 +15,16 @@
  * random numbers and half the step size. With delays, it has another tolerance.
  *
  * A statistical error does not refer to the exact trajectory, so such a job gets a replica with
- * another tolerance too. In chaos, that is an independent sample of the same average. */
+ * another tolerance too. In chaos, that is an independent sample of the same average.
+ *
+ * If the job stores no errors, no number can agree or disagree. The numbers are then only
+ * *compared*, and the distribution of their differences is reported. */
 
 enum reference_kind { REFERENCE_GSL, REFERENCE_NOISE_REPLICA, REFERENCE_STEP_REPLICA };
 
 enum unchecked_reason {
     UNCHECKED_UNSOLVED,  /* the stored point is open or has failed */
-    UNCHECKED_NO_ERRORS, /* the job stores none, or none for this output */
+    UNCHECKED_NO_ERRORS, /* statistical control stores none for this output */
     UNCHECKED_INFINITE,  /* the stored value or its error */
     UNCHECKED_GSL_FAILED,
     UNCHECKED_GSL_INACCURATE,
@@ -39,11 +42,12 @@ struct compared_number {
 };
 
 struct output_comparison {
-    size_t agreeing, disagreeing, unchecked[UNCHECKED_REASONS]; /* numbers */
+    size_t agreeing, disagreeing, compared, unchecked[UNCHECKED_REASONS]; /* numbers */
     /* Those of UNCHECKED_GSL_INACCURATE that depend on a decision within GSL's error. */
     size_t undecided;
-    /* The largest difference: among the disagreeing numbers if there are any, else the agreeing. */
+    /* The largest difference: among the disagreeing numbers if there are any, else the others. */
     struct compared_number largest;
+    double median, ninth_decile; /* of the differences of the compared numbers */
 };
 
 struct comparison {

@@ -49,7 +49,8 @@ static void fill_legend(struct legend *legend, const struct family *family)
     legend_add(legend, LEGEND_COLOUR, COLOURS[1], "25 to 75 %");
     legend_add(legend, LEGEND_COLOUR, COLOURS[0], "5 to 95 %");
     legend_add_counted(legend, LEGEND_COLOUR, WHITE, "incomplete curves", incomplete);
-    legend_add_counted(legend, LEGEND_COLOUR, WHITE, "infinite error", unreliable);
+    legend_add_counted(legend, LEGEND_COLOUR, WHITE, shade_name_unreliable(family->lacks_errors),
+                       unreliable);
 }
 
 void band_init(struct band *band, const struct family *family, const struct shade_wish *wish,

@@ -156,7 +156,7 @@ static struct legend make_legend(const struct chart *c)
     bool explained = l.count > 0 && c->shade->criterion.kind != CRITERION_TRACE;
     if (c->boundary && c->boundary->count > 0 && !explained)
         legend_add(&l, LEGEND_LINE, FRAME_INK, c->boundary_label);
-    legend_add_counted(&l, LEGEND_UNRELIABLE, COLOUR_NOT_DONE, "infinite error",
+    legend_add_counted(&l, LEGEND_UNRELIABLE, COLOUR_NOT_DONE, shade_name_unreliable(r->lacks_errors),
                 r->points[RASTER_UNRELIABLE]);
     legend_add_counted(&l, LEGEND_COLOUR, COLOUR_NOT_DONE, "no value", r->points[RASTER_NO_VALUE]);
     legend_add_counted(&l, LEGEND_COLOUR, COLOUR_FAILED, "failed", r->points[RASTER_FAILED]);

@@ -45,8 +45,9 @@ static int read_row(const struct points *p, size_t k, uint64_t first, size_t cou
     if (points_status(p, first, count, &row->status, err) != 0 ||
         points_values(p, k, first, count, row->status.data, &row->values, err) != 0)
         return -1;
-    const bool has_errors = p->source->job->errors && !p->is_error[k];
-    return has_errors ? points_errors(p, k, first, count, row->status.data, &row->errors, err) : 0;
+    if (p->is_error[k])
+        return 0;
+    return points_errors_to_draw(p, k, first, count, row->status.data, &row->errors, err);
 }
 
 static void *refill(struct buf *b, int byte, size_t length)

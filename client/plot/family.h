@@ -17,6 +17,7 @@ struct family {
     bool has_own_x;          /* x is [count][length], instead of the axis's values [length] */
     double *x, *y;           /* y is [count][length] */
     float *errors;           /* as y, or NULL */
+    bool lacks_errors;       /* see shade_name_unreliable */
     bool *is_unstable;       /* as y, or NULL */
     size_t *rank;            /* for each value of the curves' axis, its place in a curve */
 };

@@ -151,7 +151,8 @@ static void fill_legend(const struct curves *c, struct legend *legend)
     }
     for (size_t k = 0; k < c->count; k++)
         unreliable += count_unreliable(get_curve(c, k));
-    legend_add_counted(legend, LEGEND_CROSS, FRAME_INK, "infinite error", unreliable);
+    legend_add_counted(legend, LEGEND_CROSS, FRAME_INK,
+                       shade_name_unreliable(c->families->lacks_errors), unreliable);
 }
 
 static void draw_bar(const struct curves *c, const struct frame *f)

@@ -29,7 +29,8 @@ void histogram_init(struct histogram *h, const double *values, const float *erro
             unreliable += is_unreliable;
         }
     }
-    legend_add_counted(&h->legend, LEGEND_COLOUR, PALE, "infinite error", unreliable);
+    legend_add_counted(&h->legend, LEGEND_COLOUR, PALE, shade_name_unreliable(wish->lacks_errors),
+                       unreliable);
     legend_add_counted(&h->legend, LEGEND_COLOUR, WHITE, "no value", missing);
     legend_add_counted(&h->legend, LEGEND_COLOUR, WHITE, "out of range", outside);
 }

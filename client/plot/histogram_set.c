@@ -15,7 +15,8 @@ void histogram_set_init(struct histogram_set *set, const struct view *view, cons
                         const float *errors, size_t paths, const struct shade_wish *wish)
 {
     const size_t count = (size_t)view_count(view);
-    *set = (struct histogram_set){.view = view, .count = count, .paths = paths};
+    *set = (struct histogram_set){
+        .view = view, .count = count, .paths = paths, .lacks_errors = wish->lacks_errors};
     bins_choose(values, count * paths, count, wish, &set->bins);
     set->heights = mem_alloc(count * set->bins.count, sizeof *set->heights);
     set->missing = mem_alloc(count, sizeof *set->missing);
@@ -52,7 +53,8 @@ static void add_counts(const struct histogram_set *set, const struct rgb *missin
     uint64_t missing = 0;
     for (size_t k = 0; k < set->count; k++)
         missing += set->missing[k];
-    legend_add_counted(legend, LEGEND_COLOUR, WHITE, "infinite error", set->unreliable);
+    legend_add_counted(legend, LEGEND_COLOUR, WHITE, shade_name_unreliable(set->lacks_errors),
+                       set->unreliable);
     if (missing_colour != NULL)
         legend_add_counted(legend, LEGEND_COLOUR, *missing_colour, "no value", missing);
     legend_add_counted(legend, LEGEND_COLOUR, WHITE, "out of range", set->outside);

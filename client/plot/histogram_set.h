@@ -16,6 +16,7 @@ struct histogram_set {
     double *heights;              /* [count][bins.count] */
     uint64_t *missing;            /* [count] samples that are NaN */
     uint64_t unreliable, outside; /* all samples with an infinite error, and beyond the bins */
+    bool lacks_errors;            /* see shade_name_unreliable */
 };
 
 /* `values` has the `paths` samples of each value in turn, and so has `errors` unless it is NULL. */

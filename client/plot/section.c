@@ -178,8 +178,8 @@ static int read_samples(struct points *p, struct buf *values, struct buf *errors
             rc = points_values(p, 0, first, count, status.data, &batch, err);
             buf_add(values, batch.data, batch.len);
         }
-        if (rc == 0 && p->source->job->errors && !p->is_error[0]) {
-            rc = points_errors(p, 0, first, count, status.data, &batch, err);
+        if (rc == 0 && !p->is_error[0]) {
+            rc = points_errors_to_draw(p, 0, first, count, status.data, &batch, err);
             buf_add(errors, batch.data, batch.len);
         }
     }

@@ -163,3 +163,8 @@ bool shade_is_unreliable(double value, float error)
 {
     return isinf(error) && fabs(value) < (double)FLT_MAX;
 }
+
+const char *shade_name_unreliable(bool lacks_errors)
+{
+    return lacks_errors ? "limited" : "infinite error";
+}

@@ -27,6 +27,7 @@ struct shade_wish {
     enum scale_kind scale;      /* LOG and SYMLOG both mean: logarithmic, as the values allow */
     struct criterion criterion; /* of the output */
     bool includes_errors;       /* the scale of a line has room for its error bars */
+    bool lacks_errors;          /* see shade_name_unreliable */
 };
 
 /* Chooses for values[0 .. n) (n may be 0; NaN and infinities are passed over; the array is put into
@@ -41,5 +42,7 @@ struct rgb shade_at(const struct shade *shade, double value); /* NaN: COLOUR_NOT
 /* Whether a value is to be marked because its error is infinite. Errors are stored as floats, so
  * the error of a value beyond their range overflows although the value may be accurate. */
 bool shade_is_unreliable(double value, float error);
+/* Returns the legend's name for such values. Without stored errors, they are the limited points. */
+const char *shade_name_unreliable(bool lacks_errors);
 
 #endif

@@ -106,18 +106,21 @@ static void append_place(const struct job *job, uint64_t point, struct buf *text
         buf_printf(text, "; the first is at %s", buf_text(&place));
 }
 
-/* Appends a sentence if the point is limited because of an underflow. */
-static void describe_underflow(struct source *source, uint64_t point, int64_t deadline_ns,
-                               struct buf *text)
+/* Appends a sentence if the point is limited for a known cause. If the job stores errors, the
+ * infinite ones have been explained, and only an underflow is left. */
+static void describe_limited(struct source *source, uint64_t point, int64_t deadline_ns,
+                             struct buf *text)
 {
     cause_set causes[JOB_OUTPUTS_MAX] = {0}, all = CAUSE_NONE;
     find_causes(source, point, deadline_ns, causes);
     for (size_t k = 0; k < source->job->output_count; k++)
         all |= causes[k];
-    if ((all & CAUSE_UNDERFLOW) == 0)
+    if (source->job->errors)
+        all &= CAUSE_UNDERFLOW;
+    if (all == CAUSE_NONE)
         return;
     buf_str(text, "the values at the limited grid points may be completely wrong; ");
-    cause_describe(CAUSE_UNDERFLOW, text);
+    cause_describe(all, text);
     append_place(source->job, point, text);
 }
 
@@ -151,7 +154,7 @@ bool infinite_errors_describe(struct source *source, infinite_errors_report_fn *
     }
     struct buf text = {0};
     if (job->has_local_control && first_limited != UINT64_MAX)
-        describe_underflow(source, first_limited, deadline_ns, &text);
+        describe_limited(source, first_limited, deadline_ns, &text);
     if (text.len > 0)
         report(arg, buf_text(&text));
     buf_fini(&text);

@@ -10,7 +10,7 @@
 typedef void infinite_errors_report_fn(void *arg, const char *text);
 
 /* Reports one sentence for each output that has infinite errors. Under local control, which gives
- * no errors, it reports an underflow at the first limited point. Returns whether there is one. */
+ * no errors, it reports the causes at the first limited point. Returns whether there is one. */
 bool infinite_errors_describe(struct source *source, infinite_errors_report_fn *report, void *arg);
 
 #endif

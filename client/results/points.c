@@ -370,3 +370,15 @@ int points_errors(const struct points *p, size_t k, uint64_t first, size_t count
     const float nothing = NAN;
     return read_field(p, k, true, sizeof nothing, &nothing, first, count, status, out, err);
 }
+
+int points_errors_to_draw(const struct points *p, size_t k, uint64_t first, size_t count,
+                          const uint8_t *status, struct buf *out, struct err *err)
+{
+    if (p->source->job->errors)
+        return points_errors(p, k, first, count, status, out, err);
+    buf_clear(out);
+    float *error = buf_grow(out, count * p->values[k] * sizeof *error);
+    for (size_t i = 0; i < count * p->values[k]; i++)
+        error[i] = status[i / p->values[k]] == POINT_LIMITED ? INFINITY : 0;
+    return 0;
+}

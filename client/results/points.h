@@ -89,4 +89,10 @@ int points_count_status(struct source *from, enum point_status wanted, uint64_t 
 [[nodiscard]] int points_errors(const struct points *p, size_t k, uint64_t first, size_t count,
                                 const uint8_t *status, struct buf *out, struct err *err);
 
+/* The same for a figure of any job. If it stores no errors, those of its limited points count as
+ * infinite, so that these are marked, and the others as 0. */
+[[nodiscard]] int points_errors_to_draw(const struct points *p, size_t k, uint64_t first,
+                                        size_t count, const uint8_t *status, struct buf *out,
+                                        struct err *err);
+
 #endif

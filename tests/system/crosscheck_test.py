@@ -93,9 +93,20 @@ class Crosscheck(House):
         chaos = {"equations": "z'' + 0.5*z' + sin(z) = f*cos(2*t/3)", "start": {"z": 0, "z'": 0}, "t": 600}
         self.solve(chaos | {"grid": {"f": [1.2]}, "output": {"x": "z(600)"}})
         self.assertEqual(self.check(code=13)["outputs"][0]["unchecked"]["infinite"], 1)
-        self.solve({**MATHIEU, "errors": False})
-        text = self.client("crosscheck", "out", code=13, broker=False).stdout
-        self.assertIn("Not checked: 50 values of the output F", text)
+
+    def test_results_without_errors_are_compared(self):
+        job = {"equations": "x' = -k*x^2", "start": {"x": 1}, "t": 1, "grid": {"k": [1, 2, 3]},
+               "output": {"F": "x(end)"}, "tolerance": 1e-3, "solver": "runge-kutta"}
+        for keys in {"error_control": "local"}, {"errors": False}:
+            self.solve(job | keys)
+            true = abs(np.load(self.path("out/F.npy")) - [1 / 2, 1 / 3, 1 / 4])
+            report = self.check()
+            self.assertEqual(report["verdict"], "compared")
+            differences = report["outputs"][0]["differences"]
+            self.assertEqual(differences["count"], 3)
+            self.assertAlmostEqual(differences["median"], sorted(true)[1], delta=1e-11)
+            self.assertAlmostEqual(report["outputs"][0]["largest"]["difference"], true.max(), delta=1e-11)
+        self.assertIn("90 % of them are at most", self.client("crosscheck", "out", broker=False).stdout)
 
     def test_jobs_of_a_broker(self):
         self.broker()

@@ -184,6 +184,18 @@ class Figures(House):
         self.assertTrue(((k < 3.05) | (abs(k - 4) < 0.05) | (k > 4.95)).all())
         self.assertTrue((abs(k - 4) < 0.05).any())  # the cross
 
+    def test_a_limited_point_without_errors_is_explained_and_set_apart(self):
+        job = {"equations": "x'' + c*x' + sin(x) = 0.5", "start": {"x": 0, "x'": 0}, "t": 300,
+               "tolerance": 1e-6, "error_control": "local", "grid": {"c": [0, 0.5, 0.75, 1]},
+               "output": "count(x' < 0, t > 200)"}
+        done = self.client("run", self.write_job(job), "-o", "out", "--full", broker=False)
+        self.assertIn("may be completely wrong; cause", done.stdout + done.stderr)
+        marked = self.draw()
+        status = np.load(self.path("out/status.npy"), mmap_mode="r+")
+        status[:] = 1
+        status.flush()
+        self.assertFalse(np.array_equal(self.draw(), marked))
+
     def test_statistical_errors_are_drawn_whole(self):
         """The bars are far longer than the differences between the values."""
         self.solve({"equations": "x' = cos(t)", "start": {"x": "c"}, "t": 400, "grid": {"c": [0, 1e-6, 2e-6]},

@@ -22,7 +22,8 @@ static enum page_mark choose_mark(const struct arrays *a, size_t point, size_t a
     double value = a->value[0][at];
     if (isnan(value))
         return a->status[point] == HILLSWEEP_POINT_FAILED ? PAGE_FAILED : PAGE_NO_VALUE;
-    if (a->error[0] && shade_is_unreliable(value, a->error[0][at]))
+    if (a->error[0] ? shade_is_unreliable(value, a->error[0][at])
+                    : a->status[point] == HILLSWEEP_POINT_LIMITED)
         return PAGE_UNRELIABLE;
     return verdict && value <= 0 && a->value[verdict][point] == 0 ? PAGE_UNDECIDED : PAGE_VALUE;
 }

@@ -22,10 +22,11 @@ export function stipple(pen) {
 /** The entries for what the chart shows.
  * @param {Display} s @param {import("./painting.js").Painting} painting @param {Palette} palette
  * @returns {LegendEntry[]} */
-export function legendOf({ profile, edges }, { shade, survey }, palette) {
+export function legendOf({ job, profile, edges }, { shade, survey }, palette) {
   const has = (/** @type {number} */ mark) => survey ? survey.occurs[mark] : profile && profile.marks.includes(mark);
   const criterion = shade ? shade.criterion : 0, isTrace = criterion === CRITERION.TRACE;
   const isUndecided = criterion === CRITERION.FLAG || criterion === CRITERION.GROWTH && has(MARK.UNDECIDED);
+  const unreliable = (job.errors ?? job.error_control !== "local") ? "infinite error" : "limited";
   /** @type {[any, LegendEntry][]} each after its condition */
   const entries = [
     [criterion, { text: "stable", colour: palette.stable }],
@@ -34,7 +35,7 @@ export function legendOf({ profile, edges }, { shade, survey }, palette) {
     [criterion, { text: isTrace ? "unstable (+)" : "unstable", colour: palette.unstable }],
     [profile && profile.unstable.includes(1), { text: "unstable", isDashed: true }],
     [edges && edges.curves.length, { text: "stability boundary" }],
-    [has(MARK.UNRELIABLE), { text: "infinite error", colour: palette.noValue, isStippled: true }],
+    [has(MARK.UNRELIABLE), { text: unreliable, colour: palette.noValue, isStippled: true }],
     [has(MARK.NO_VALUE), { text: MISSING[MARK.NO_VALUE], colour: palette.noValue }],
     [has(MARK.FAILED), { text: MISSING[MARK.FAILED], colour: palette.failed }],
   ];

@@ -69,8 +69,8 @@ def warn_of_points(
             "call has no error estimates that would tell"
         )
         first = int(np.argmax(np.ravel(status) == LIMITED))
-        if underflow := _core.select_underflow(find_causes(first)):
-            limited += f"; {_core.describe_causes(underflow)}"
+        if causes := _core.describe_causes(find_causes(first)):
+            limited += f"; {causes}"
         reason = f"{reason}; {limited}" if reason else limited
     elif status is None and (underflow := _core.select_underflow(find_causes(0))):
         wrong = f"the curve may be completely wrong; {_core.describe_causes(underflow)}"

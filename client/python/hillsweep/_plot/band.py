@@ -12,6 +12,7 @@ from hillsweep._plot.frame import (
     find_unreliable,
     is_logarithmic,
     list_counts,
+    name_unreliable,
     set_curve_scale,
 )
 from hillsweep._plot.view import View
@@ -71,6 +72,6 @@ def draw_band(
     set_curve_scale(ax, "x" if options.transpose else "y", percentiles, along == "t", options)
     handles += list_counts(
         ("incomplete curves", np.isnan(curves).any(axis=1).sum(), "white"),
-        ("infinite error", unreliable.any(axis=1).sum(), "white"),
+        (name_unreliable(chart), unreliable.any(axis=1).sum(), "white"),
     )
     draw_legend(ax, handles)

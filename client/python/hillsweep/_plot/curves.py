@@ -20,9 +20,11 @@ from hillsweep._plot.frame import (
     Array,
     Options,
     draw_legend,
+    find_errors,
     get_expression,
     is_logarithmic,
     is_unreliable,
+    name_unreliable,
     name_value,
     set_curve_scale,
     typeset,
@@ -96,7 +98,7 @@ class Curves:
         self.order = self._find_order()
         self.x = np.concatenate([self._read(self.x_name)] * len(names))
         self.y = np.concatenate([self._read(name) for name in names])
-        self.errors = np.concatenate([self._take(self.chart.error.get(x, np.nan)) for x in names])
+        self.errors = np.concatenate([self._take(find_errors(self.chart, x)) for x in names])
 
     def _find_order(self) -> Any:
         """The order of the points on a curve. A carried axis may go up and down again."""
@@ -241,7 +243,7 @@ class Curves:
             handle.update_from(line)
             handle.set_alpha(alpha)
         if count := np.count_nonzero(is_unreliable(self.y, self.errors)):
-            label = f"infinite error: {count:,}"
+            label = f"{name_unreliable(self.chart)}: {count:,}"
             handles.append(Line2D([], [], color="0.75", marker="x", mec="0.2", label=label))
         return handles
 

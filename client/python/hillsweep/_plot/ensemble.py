@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from hillsweep._plot.frame import find_errors
 from hillsweep._plot.view import View
 
 if TYPE_CHECKING:
@@ -34,10 +35,8 @@ def take_medians(chart: Chart, name: str, view: View) -> tuple[Chart, View, int]
     values, status = chart[name][place], chart.status[place[: chart.status.ndim]]
     medians = copy.copy(chart)
     medians._values = {name: _find_median(values)}
-    medians.error = {}
-    if name in chart.error:
-        is_infinite = np.isinf(chart.error[name][place]).any(axis=0, keepdims=True)
-        medians.error = {name: np.where(is_infinite, np.inf, 0).astype(np.float32)}
+    is_infinite = np.isinf(find_errors(chart, name)[place]).any(axis=0, keepdims=True)
+    medians.error = {name: np.where(is_infinite, np.inf, 0).astype(np.float32)}
     has_failed = (status == _FAILED).any(axis=0, keepdims=True)
     medians.status = np.where(has_failed, _FAILED, _DONE).astype(np.uint8)
     view = view._replace(place=(0, *(slice(None) for _ in view.axes)))

@@ -18,8 +18,10 @@ from numpy.typing import NDArray
 from hillsweep import _core
 from hillsweep._errors import job_error, type_error
 from hillsweep._job.convert import is_array, to_floats, to_number, to_text
+from hillsweep._job.text import has_errors
 from hillsweep._plot.colours import Shade
 from hillsweep._plot.view import View
+from hillsweep._points import LIMITED
 from hillsweep._table import AXIS
 
 if TYPE_CHECKING:
@@ -358,7 +360,21 @@ def is_unreliable(values: Any, error: Any) -> Any:
     return np.isinf(error) & (np.abs(values) < np.finfo(np.float32).max)
 
 
+def find_errors(chart: Chart, name: str) -> Any:
+    """The errors that a figure shows. If the job stores none, limited points have infinite ones."""
+    if name in chart.error or name not in chart:
+        return chart.error.get(name, np.nan)
+    is_limited = np.asarray((chart.status == LIMITED) & (not has_errors(chart.job)))
+    error = np.where(is_limited, np.float32(np.inf), np.float32(np.nan))
+    shape = chart[name].shape
+    return np.broadcast_to(np.expand_dims(error, tuple(range(error.ndim, len(shape)))), shape)
+
+
+def name_unreliable(chart: Chart) -> str:
+    """The legend's name for the marked values, as shade_name_unreliable gives it."""
+    return "infinite error" if has_errors(chart.job) else "limited"
+
+
 def find_unreliable(chart: Chart, name: str, view: View) -> Any:
-    """The same for a view of an output."""
-    error = chart.error[name][view.place] if name in chart.error else 0
-    return is_unreliable(chart[name][view.place], error)
+    """The mask of the marked values in a view of an output."""
+    return is_unreliable(chart[name][view.place], find_errors(chart, name)[view.place])

@@ -28,6 +28,7 @@ from hillsweep._plot.frame import (
     get_expression,
     is_logarithmic,
     may_be_damped,
+    name_unreliable,
     typeset,
 )
 from hillsweep._plot.view import View
@@ -45,7 +46,6 @@ _BOUNDARY_POINTS = 600  # in each direction, of the grid that boundaries=True so
 _DOTS_AREA = 30_000  # of all dots of a scatter plot, in square points
 _HUGE = 1e300  # replaces infinite values, which matplotlib would not draw
 _INK = "#222222"
-_UNRELIABLE = "infinite error"
 _FAILED = 2  # point status
 
 
@@ -92,7 +92,7 @@ class Map:
         return find_edges(x, self.ax.get_xscale()), find_edges(y, self.ax.get_yscale()), means.T
 
     def make_entry(self, kind: str, label: str) -> Any:
-        if kind == _UNRELIABLE:
+        if kind == name_unreliable(self.chart):
             return Patch(fill=False, edgecolor=_INK, lw=0.6, hatch="....", label=label)
         return Patch(facecolor=LEGEND[kind], edgecolor="0.4", lw=0.6, label=label)
 
@@ -212,7 +212,7 @@ class Map:
         """Mark and count the points that have an infinite error or no value."""
         if (mask := find_unreliable(self.chart, name, self.view)).any():
             self.stipple(mask)
-            self.counts[_UNRELIABLE] += int(mask.sum())
+            self.counts[name_unreliable(self.chart)] += int(mask.sum())
         self.draw_missing(name)
 
     def list_counts(self) -> list[Any]:
@@ -307,7 +307,7 @@ class Scatter(Map):
         self.ax.plot(self.x[mask], self.y[mask], "x", c=_INK, ms=3)
 
     def make_entry(self, kind: str, label: str) -> Any:
-        if kind == _UNRELIABLE:
+        if kind == name_unreliable(self.chart):
             return Line2D([], [], linestyle="", marker="x", c=_INK, ms=3, label=label)
         return super().make_entry(kind, label)
 

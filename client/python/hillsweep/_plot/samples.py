@@ -20,6 +20,7 @@ from hillsweep._plot.frame import (
     find_unreliable,
     is_logarithmic,
     list_counts,
+    name_unreliable,
     name_value,
     set_value_scale,
     typeset,
@@ -51,7 +52,7 @@ def draw_histogram(
     set_value_scale(ax, "y" if options.transpose else "x", values, options)
     missing = np.count_nonzero(np.isnan(values))
     handles = list_counts(
-        ("infinite error", pale.sum(), _PALE),
+        (name_unreliable(chart), pale.sum(), _PALE),
         ("no value", missing, "white"),
         ("out of range", values.size - missing - total.sum(), "white"),
     )
@@ -68,7 +69,7 @@ class Histograms:
     edges: Array
     is_log: bool  # the scale of the bins
     heights: Array  # (values of the axis, bins)
-    unreliable: int  # the number of samples with an infinite error
+    unreliable: tuple[str, int]  # the name and the number of the marked samples
 
     @classmethod
     def count(cls, chart: Chart, name: str, view: View, options: Options) -> Histograms:
@@ -77,7 +78,7 @@ class Histograms:
         log = None if options.log is None else bool(options.log)
         edges, is_log = _core.choose_bins(samples.tobytes(), len(samples), log, options.range)
         heights = np.array([np.histogram(x, edges)[0] for x in samples], dtype=float)
-        unreliable = find_unreliable(chart, name, view).sum()
+        unreliable = name_unreliable(chart), find_unreliable(chart, name, view).sum()
         return cls(view, samples, np.array(edges), is_log, heights, unreliable)
 
     @property
@@ -89,7 +90,7 @@ class Histograms:
         """The legend's counts. Those of missing samples are left out without a colour."""
         missing = np.count_nonzero(np.isnan(self.samples))
         return list_counts(
-            ("infinite error", self.unreliable, "white"),
+            (*self.unreliable, "white"),
             ("no value", 0 if missing_colour is None else missing, missing_colour),
             ("out of range", self.samples.size - missing - int(self.heights.sum()), "white"),
         )
