@@ -49,8 +49,9 @@ int from_collect(struct session *s, struct job_file *file, const char *destinati
     if (rc == 0)
         rc = check_destination(&source, destination, err);
     if (rc == 0)
-        rc = reuse_collect(file->job, &(struct reuse_source){source.label, read_source, &source},
-                           reused, err);
+        rc = reuse_collect(
+            file->job, &(struct reuse_source){source.label, read_source, &source, source.folder},
+            reused, err);
     if (rc == 0) {
         char count[TEXT_MAX], total[TEXT_MAX];
         session_say(s, "reusing %s of %s points from %s", count_format(reused_count(reused), count),

@@ -3,6 +3,7 @@
 
 #include "client/library/hillsweep.h"
 #include "client/library/executors.h"
+#include "client/library/plan.h"
 
 /* Between the files of the library. */
 
@@ -17,10 +18,7 @@ struct hillsweep_plan {
     struct hillsweep_output output[JOB_OUTPUTS_MAX];
 };
 
-/* Tells the caller what became of a call that returns rc, 0 or -1, with err. */
-int result_give(int rc, const struct err *err, struct hillsweep_error *error);
-
-/* The same of solved points: reason is why the first one of those that failed did, and
+/* As result_give, for solved points: reason is why the first one of those that failed did, and
  * `causes` are kept for plan_get_last_causes. */
 int result_count(const uint8_t *status, size_t count, const char *reason, cause_set causes,
                  struct hillsweep_error *error);

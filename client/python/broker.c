@@ -58,12 +58,13 @@ static PyObject *broker_submit(PyObject *self, PyObject *args)
     struct hillsweep_error error;
     Py_ssize_t length;
     unsigned source;
+    struct reuse_folder reused = {};
     unsigned long long uid;
     int priority, may_continue, rc;
-    if (!PyArg_ParseTuple(args, "s#ziIKpz", &job, &length, &folder, &priority, &source, &uid,
-                          &may_continue, &labels))
+    if (!PyArg_ParseTuple(args, "s#ziIKpz|ss", &job, &length, &folder, &priority, &source, &uid,
+                          &may_continue, &labels, &reused.path, &reused.label))
         return NULL;
-    const struct broker_options options = {priority, source, uid, may_continue != 0, labels};
+    const struct broker_options options = {priority, source, uid, may_continue != 0, labels, reused};
     Py_BEGIN_ALLOW_THREADS
     rc = broker_submit_with(broker, job, (size_t)length, folder, &options, &status, &error);
     Py_END_ALLOW_THREADS

@@ -3,6 +3,7 @@
 
 #include "client/reuse/matching.h"
 #include "common/job/arrays.h"
+#include "common/job/noise_key.h"
 #include "common/job/parameter_table.h"
 #include "common/job/search_keys.h"
 #include "common/json/json.h"
@@ -163,6 +164,10 @@ int difference_check(const struct job *job, const struct job *source, struct err
 {
     if (job_refuse_carry(job, "reusing results", err) != 0)
         return -1;
+    if (job_has_seed_per_point(parameter_table_base(job))) {
+        err_set(err, ERR_JOB_REFUSED, "with \"seed\": \"point\", a result depends on its place");
+        return err_hint(err, "number the points by a parameter k, and set \"seed\": \"k\"");
+    }
     if (job_has_unknowns(job) && job->max_steps != source->max_steps) /* it changes a search */
         return err_set(err, ERR_JOB_REFUSED, "the searches differ in \"max_steps\"");
     if ((job->solver == JOB_GSL) != (source->solver == JOB_GSL))

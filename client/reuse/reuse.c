@@ -8,6 +8,7 @@
 #include "common/simd/crc32c.h"
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
+#include "common/results/arrays.h"
 #include "common/results/point_status.h"
 #include "common/protocol/revision.h"
 #include "common/results/file_names.h"
@@ -33,6 +34,7 @@ struct loaded_source {
     struct buf pieces[PIECE_KINDS], records, status;
     struct plane plane[2 * JOB_OUTPUTS_MAX]; /* in the order of a tile's checksum */
     size_t plane_count;
+    bool is_saved_chart; /* it has no checksums */
 };
 
 /* ---- loading ---- */
@@ -49,18 +51,29 @@ static int read_file(const struct loaded_source *s, const char *file, uint64_t o
     return 0;
 }
 
+static bool is_missing(const struct err *err)
+{
+    return err->code == ERR_STORAGE || err->code == ERR_USAGE;
+}
+
 /* A missing file counts as empty. */
 static int read_optional(const struct loaded_source *s, const char *file, uint64_t most,
                          struct buf *out, struct err *err)
 {
     const int rc = read_file(s, file, 0, most, out, err);
-    return rc != 0 && err->code != ERR_STORAGE && err->code != ERR_USAGE ? -1 : 0;
+    return rc != 0 && !is_missing(err) ? -1 : 0;
 }
 
 static int read_array(const struct loaded_source *s, const char *file, uint64_t bytes,
                       struct buf *out, struct err *err)
 {
-    if (read_file(s, file, NPY_HEAD_BYTES, bytes + 1, out, err) != 0)
+    struct buf start AUTO_FINI = {0};
+    struct npy_head head;
+    if (read_file(s, file, 0, NPY_HEAD_BYTES, &start, err) != 0)
+        return -1;
+    /* The checksums of a run do not cover its heads, which all have the same length. */
+    const bool has_head = npy_parse_head(start.data, start.len, &head, NULL) == 0;
+    if (read_file(s, file, has_head ? head.data_offset : NPY_HEAD_BYTES, bytes + 1, out, err) != 0)
         return -1;
     return out->len == bytes ? 0
                              : err_set(err, ERR_STORAGE, "its file %s has the wrong size", file);
@@ -77,8 +90,9 @@ static int check_revision(const struct loaded_source *s, struct err *err)
         return -1;
     if (found.count == 0) {
         err_set(err, ERR_JOB_REFUSED, "its solver revision is not recorded");
-        return err_hint(err,
-                        "only results of `run` or of a broker, from version 0.4 on, can be reused");
+        return err_hint(
+            err, "it is recorded by `run` and brokers from version 0.4 on, and in the charts "
+                 "and saved folders of Python from version 0.14 on, but not in NetCDF files");
     }
     for (size_t i = 0; i < found.count; i++)
         if (found.list[i] != REVISION_SOLVER)
@@ -92,16 +106,17 @@ static int load_job(struct loaded_source *s, struct err *err)
 {
     struct buf text AUTO_FINI = {0};
     int rc = read_file(s, FILE_NAME_JOB, 0, JOB_DATA_MAX + JOB_JSON_MAX, &text, err);
-    const struct migration_input input = {buf_text(&text), text.len, .is_stored = true};
-    if (rc == 0)
-        rc = migration_parse(input, &s->job, err);
-    return rc;
+    struct migration_input input = {buf_text(&text), text.len, .is_stored = true};
+    if (rc != 0 || migration_parse(input, &s->job, NULL) == 0)
+        return rc;
+    input.folder = s->files->folder; /* the job of a saved chart names the file of its table */
+    return migration_parse(input, &s->job, err);
 }
 
 static int load_table(struct loaded_source *s, struct err *err)
 {
     struct buf values = {0};
-    if (s->job->points == NULL)
+    if (s->job->points == NULL || s->job->points->values != NULL)
         return 0;
     const int rc = read_array(s, PARAMETER_TABLE_FILE, parameter_table_bytes(s->job), &values, err);
     mem_free(s->job->points->values);
@@ -122,6 +137,13 @@ static int load_plane(struct loaded_source *s, size_t output, const char *ending
                       job_points(s->job) * plane->point_bytes, &plane->data, err);
 }
 
+static int load_records(struct loaded_source *s, struct err *err)
+{
+    const uint64_t most = (uint64_t)JOB_TILES_MAX * TILE_RECORD_BYTES;
+    s->is_saved_chart = read_file(s, FILE_NAME_RECORDS, 0, most, &s->records, err) != 0;
+    return s->is_saved_chart && (!is_missing(err) || s->records.len > 0) ? -1 : 0;
+}
+
 /* The source may be running. Values are written before their status, so they are read after it. */
 static int load_results(struct loaded_source *s, struct err *err)
 {
@@ -132,8 +154,7 @@ static int load_results(struct loaded_source *s, struct err *err)
     for (enum piece_kind kind = 0; kind < PIECE_KINDS; kind++)
         if (read_optional(s, piece_record_name_file(kind), UINT32_MAX, &s->pieces[kind], err) != 0)
             return -1;
-    if (read_file(s, FILE_NAME_RECORDS, 0, (uint64_t)JOB_TILES_MAX * TILE_RECORD_BYTES, &s->records,
-                  err) != 0 ||
+    if (load_records(s, err) != 0 ||
         read_array(s, FILE_NAME_STATUS, job_points(job), &s->status, err) != 0)
         return -1;
     for (size_t k = 0; k < job->output_count; k++)
@@ -203,6 +224,11 @@ static void discard_unconfirmed(struct loaded_source *s)
 
 /* ---- writing ---- */
 
+static bool is_reusable(uint8_t status)
+{
+    return status == POINT_DONE || status == POINT_OVERFLOW || status == POINT_LIMITED;
+}
+
 /* Writes the status of each point of a tile, and lists the source's points that are reused. Returns
  * their number. */
 static size_t match_tile(const struct loaded_source *s, const struct matching *matching,
@@ -213,7 +239,7 @@ static size_t match_tile(const struct loaded_source *s, const struct matching *m
         for (size_t column = tile.column0; column < tile.column1; column++, status++) {
             const bool is_found = matching_find(matching, row, column, &reused[count]);
             *status = is_found ? s->status.data[reused[count]] : POINT_OPEN;
-            if (*status == POINT_DONE || *status == POINT_OVERFLOW || *status == POINT_LIMITED)
+            if (is_reusable(*status))
                 count++;
             else
                 *status = POINT_OPEN;
@@ -269,31 +295,78 @@ static void write_file(const struct loaded_source *s, const struct job *job, str
     matching_destroy(matching);
 }
 
-static int collect(struct loaded_source *s, struct job *job, struct buf *out, struct err *err)
+/* The planes of an output are adjacent, and the jobs may list their outputs in different orders. */
+static struct arrays view_planes(const struct loaded_source *s, const struct job *job)
+{
+    struct arrays all = {.status = s->status.data};
+    for (size_t k = 0; k < job->output_count; k++) {
+        const struct plane *p = s->plane;
+        while (strcmp(p->output, job->outputs[k].name) != 0)
+            p++;
+        all.value[k] = (double *)(void *)p->data.data;
+        all.error[k] = job->errors ? (float *)(void *)p[1].data.data : NULL;
+    }
+    return all;
+}
+
+static void copy_points(const struct loaded_source *s, const struct job *job,
+                        const struct arrays *grid)
+{
+    struct matching *matching = matching_create(job, s->job);
+    const struct arrays from = view_planes(s, job);
+    uint64_t point;
+    for (size_t row = 0, to = 0; row < job_rows(job); row++)
+        for (size_t column = 0; column < job_columns(job); column++, to++)
+            if (matching_find(matching, row, column, &point) && is_reusable(from.status[point]))
+                arrays_copy(job, &from, (size_t)point, 1, grid, to);
+    matching_destroy(matching);
+}
+
+/* ---- the interface ---- */
+
+static int load_source(struct loaded_source *s, struct job *job, struct err *err)
 {
     if (parameter_table_check_loaded(job, err) != 0 || check_revision(s, err) != 0 ||
         load_job(s, err) != 0 || difference_check(job, s->job, err) != 0 ||
-        load_table(s, err) != 0 || load_results(s, err) != 0)
+        load_table(s, err) != 0 || load_results(s, err) != 0) {
+        err_prefix(err, "cannot reuse %s", s->files->label);
         return -1;
-    discard_unconfirmed(s);
+    }
+    if (!s->is_saved_chart)
+        discard_unconfirmed(s);
     matching_adopt_values(job, s->job);
-    write_file(s, job, out);
     return 0;
+}
+
+static void free_source(struct loaded_source *s)
+{
+    for (size_t k = 0; k < s->plane_count; k++)
+        buf_fini(&s->plane[k].data);
+    for (enum piece_kind kind = 0; kind < PIECE_KINDS; kind++)
+        buf_fini(&s->pieces[kind]);
+    buf_fini(&s->records);
+    buf_fini(&s->status);
+    job_destroy(s->job);
 }
 
 int reuse_collect(struct job *job, const struct reuse_source *source, struct buf *out,
                   struct err *err)
 {
     struct loaded_source s = {.files = source};
-    const int rc = collect(&s, job, out, err);
-    if (rc != 0)
-        err_prefix(err, "cannot reuse %s", source->label);
-    for (size_t k = 0; k < s.plane_count; k++)
-        buf_fini(&s.plane[k].data);
-    for (enum piece_kind kind = 0; kind < PIECE_KINDS; kind++)
-        buf_fini(&s.pieces[kind]);
-    buf_fini(&s.records);
-    buf_fini(&s.status);
-    job_destroy(s.job);
+    const int rc = load_source(&s, job, err);
+    if (rc == 0)
+        write_file(&s, job, out);
+    free_source(&s);
+    return rc;
+}
+
+int reuse_fill(struct job *job, const struct reuse_source *source, const struct arrays *grid,
+               struct err *err)
+{
+    struct loaded_source s = {.files = source};
+    const int rc = load_source(&s, job, err);
+    if (rc == 0)
+        copy_points(&s, job, grid);
+    free_source(&s);
     return rc;
 }

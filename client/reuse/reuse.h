@@ -14,6 +14,7 @@ struct reuse_source {
     int (*read)(void *arg, const char *file, uint64_t offset, size_t length, struct buf *out,
                 struct err *err);
     void *arg;
+    const char *folder; /* of those files, or NULL on a broker */
 };
 
 /* Adjusts the job's ranges (matching_adopt_values), and writes the file of common/results/reused.h
@@ -21,5 +22,11 @@ struct reuse_source {
  * damaged points are left out. A source that computes something else gives ERR_JOB_REFUSED. */
 [[nodiscard]] int reuse_collect(struct job *job, const struct reuse_source *source, struct buf *out,
                                 struct err *err);
+
+/* The same for a local call. The reused points are copied into the arrays of the whole grid, and
+ * the other points are left as they are. */
+struct arrays;
+[[nodiscard]] int reuse_fill(struct job *job, const struct reuse_source *source,
+                             const struct arrays *grid, struct err *err);
 
 #endif

@@ -23,6 +23,15 @@ class GridResults:
         self.continuation = bytearray(_core.continuation_bytes)
         self.kept = 0  # the number of points that earlier calls have finished
 
+    def take_points(self, other: GridResults) -> None:
+        """Copy the finished points of other results of the same grid."""
+        is_finished = other.status != 0
+        for own, theirs in (self.values, other.values), (self.error, other.error):
+            for name, array in own.items():
+                array[is_finished] = theirs[name][is_finished]
+        self.status[is_finished] = other.status[is_finished]
+        self.kept = int(np.count_nonzero(self.status))
+
 
 # At most one entry, under the checksum of its job. A call that continues it removes it meanwhile,
 # so no two threads ever write to the same arrays.

@@ -21,6 +21,7 @@ from hillsweep._progress import Monitor, Progress
 from hillsweep._setup_progress import show_setup
 from hillsweep._source import Source
 from hillsweep._tracebacks import with_short_traceback
+lazy from hillsweep import _reuse
 lazy from hillsweep._remote import executor as _executor
 lazy from hillsweep._remote import machines, submission
 
@@ -86,8 +87,11 @@ def solve(
     executor : concurrent.futures.Executor or dask.distributed.Client, optional
         The executor's workers then solve the job. If you give ``threads``, there are enough tasks
         for at least that many workers.
-    priority, reuse : optional
+    priority : int, optional
         With `broker`, as for `Broker.submit`.
+    reuse : Chart, str or path, optional
+        An earlier chart of the same problem, or a folder of results. The points that it has solved
+        are copied instead of solved again. With `broker`, as for `Broker.submit`.
     **keywords
         Parameters of the equations, and further keys of the job.
 
@@ -187,9 +191,13 @@ def _list_inputs(source: Source, core: _core.Plan) -> str:
 
 
 def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Progress) -> Chart:
-    written = source.read_job(core.outputs[0])
+    written, reused = source.read_job(core.outputs[0]), None
+    shape = tuple(np.frombuffer(values).size for _, values in core.axes)
+    if source.options.get("reuse") is not None:
+        reused = GridResults(core, shape, has_errors(written))
+        source, core = _reuse.collect(source, core, reused)
+        written = source.read_job(core.outputs[0])
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
-    shape = tuple(x.size for x in axes.values())
     layout, threads = (core, shape, has_errors(written)), to_threads(threads)
     monitor = Monitor(progress, Adviser(source, core))
     if (executor := source.options.get("executor")) is not None:
@@ -200,10 +208,14 @@ def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Pro
         chart._warn(reason)
         return chart
     with continue_or_create(*layout) as results, monitor:
+        if reused is not None:
+            results.take_points(reused)
         monitor.adviser.restart(results.kept)
-        is_rare = not monitor.is_requested
-        reason = core.solve(*results.arrays, threads, monitor, is_rare, results.continuation)
+        is_rare, record = not monitor.is_requested, results.continuation
+        reason = core.solve(*results.arrays, threads, monitor, is_rare, record, results.kept)
         causes = _core.get_last_causes()
+        if reused is not None:  # a method that solves whole tiles may have replaced some points
+            results.take_points(reused)
         chart = _assemble_chart(source, core, written, axes, results)
         chart._warn(reason, causes)
     return chart
@@ -229,4 +241,5 @@ def _assemble_chart(
     chart.indices = _arrays.name_indices(core)
     chart._samples = copy_samples(written, core)
     chart._inputs = _list_inputs(source, core)
+    chart._revisions = f"solver revisions: {_core.revision}\n"
     return chart

@@ -71,7 +71,7 @@ class Away(unittest.TestCase):
             mock.patch("hillsweep._remote.broker._POLL_S", 0),
             mock.patch.object(hs.Broker, "_read_chart", side_effect=found),
             mock.patch.object(hs.Job, "_check_integrity"),
-            mock.patch.object(hs.Broker, "_read_revision", return_value=hs._core.revision),
+            mock.patch.object(hs.Broker, "_read_revisions", return_value=f"{hs._core.revision}"),
             self.assertLogs("hillsweep") as log,
             hs.Broker(Core(away=3)) as broker,  # type: ignore[arg-type]
         ):

@@ -25,7 +25,8 @@ def job(output: str = "F", **changes: Any) -> dict[str, Any]:
 
 def files_of(output: str) -> set[str]:
     return {f"{name}.npy" for name in (output, f"{output}.error", "q", "a", "status")} | {
-        "job.json"
+        "job.json",
+        "revisions.txt",
     }
 
 

@@ -171,6 +171,8 @@ def warn_if_range(name: str, values: object) -> None:
 
 
 def check_broker_options(broker: object, options: dict[str, Any]) -> None:
-    for name in "priority", "reuse":
-        if broker is None and options.get(name) is not None:
-            raise job_error(name, "this keyword applies only on a broker", "add broker=...")
+    if broker is None and options.get("priority") is not None:
+        raise job_error("priority", "this keyword applies only on a broker", "add broker=...")
+    if options.get("executor") is not None and options.get("reuse") is not None:
+        text = "a call cannot use both reuse and executor"
+        raise job_error("reuse", text, "remove one of the two keywords")

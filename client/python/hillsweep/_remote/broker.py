@@ -11,7 +11,7 @@ import time
 import weakref
 from collections.abc import Callable, Hashable, Iterator
 from concurrent.futures import Future, wait
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from io import BytesIO
 from types import TracebackType
 from typing import Any
@@ -19,7 +19,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _labels
+from hillsweep import _core, _labels, _reuse
 from hillsweep._chart import Chart, make_chart
 from hillsweep._errors import type_error
 from hillsweep._job.convert import to_integer, to_number, to_path, to_text
@@ -189,7 +189,8 @@ class Job(Future[Any]):
         try:
             chart = self._broker._read_chart(self.id)
             chart._set_labels(self._labels or self._broker._read_labels(self.id, chart))
-            self._revision = self._broker._read_revision(self.id)
+            chart._revisions = self._broker._read_revisions(self.id)
+            self._revision = charts.find_oldest_revision(chart._revisions)
         except ConnectionError:
             raise
         except OSError, RuntimeError:
@@ -338,8 +339,8 @@ class Broker:
         """Queue a job, given as for `solve`.
 
         ``priority``, from -1000 to 1000, is 0 by default; jobs of higher priority run first.
-        ``reuse`` is an earlier job of this broker, or its number or name. The points that it has
-        solved are copied instead of solved again.
+        ``reuse`` is an earlier job of this broker, or its number or name. It may also be a chart,
+        or the ``Path`` of a folder of results. Its solved points are copied, not solved again.
         """
         if args:
             raise extra_arguments()
@@ -361,13 +362,18 @@ class Broker:
         labels = _labels.encode(source.labels, source.table_checksum) if source.labels else None
 
         def send() -> str:  # the broker recognises a repetition by its uid
-            reused = self._find_number(source.options.get("reuse"))
+            reused = 0 if folder else self._find_number(reuse)
             with self._connection() as core, source.explaining():
                 return core.submit(
-                    source.text, source.folder, priority, reused, uid, attach, labels
+                    source.text, source.folder, priority, reused, uid, attach, labels, *folder
                 )
 
-        job = self._follow(json.loads(self._repeat_during_outage(send)))
+        reuse = source.options.get("reuse")
+        stored: AbstractContextManager[tuple[str, ...]] = (
+            nullcontext(()) if _reuse.is_on_broker(reuse) else _reuse.open_folder(reuse)
+        )
+        with stored as folder:
+            job = self._follow(json.loads(self._repeat_during_outage(send)))
         job._labels = source.labels
         job._is_attached = job._uid not in ("", f"{uid:016x}")
         if job._is_attached and given is not None:
@@ -544,14 +550,14 @@ class Broker:
             at += length
         return array
 
-    def _read_revision(self, job: int) -> int:
-        """The oldest solver revision in a job's results. Releases before 0.4 recorded none."""
+    def _read_revisions(self, job: int) -> str:
+        """The text of a job's file of solver revisions. Releases before 0.4 recorded none."""
         text = bytearray(_HEAD)
         try:
             length = self._read(job, charts.REVISIONS_FILE, 0, text)
         except ValueError, RuntimeError:
-            return 0
-        return charts.find_oldest_revision(text[:length])
+            return ""
+        return text[:length].decode("ascii", "replace")
 
     def _read_text(self, job: int, file: str) -> bytes:
         text, part, length = bytearray(), bytearray(_PART), _PART

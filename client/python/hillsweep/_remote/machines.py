@@ -21,7 +21,7 @@ from typing import IO, Any
 
 import numpy as np
 
-from hillsweep import _core, _labels
+from hillsweep import _core, _labels, _reuse
 from hillsweep._adviser import Adviser
 from hillsweep._chart import Chart, make_chart
 from hillsweep._errors import job_error, type_error, warn
@@ -222,6 +222,7 @@ def _solve_into(
     job = (results / JOB_FILE).read_bytes()
     chart = make_chart(job, lambda name: np.load(results / name))
     chart._set_labels(source.labels or _labels.read(results, chart.points))
+    chart._revisions = charts.read_revisions(results)
     return chart, status
 
 
@@ -238,8 +239,7 @@ def _store_labels(folder: Path, source: Source) -> None:
 
 
 def _warn_of_revision(folder: Path) -> None:
-    file = folder / charts.REVISIONS_FILE
-    revision = charts.find_oldest_revision(file.read_bytes() if file.exists() else b"")
+    revision = charts.find_oldest_revision(charts.read_revisions(folder))
     charts.warn_of_revision(f"the folder {folder}", revision, _OTHER_FOLDER)
 
 
@@ -248,6 +248,15 @@ def solve(
 ) -> tuple[Chart, str | None]:
     """Return the chart, and why points failed."""
     words = _make_command(source.options, threads)
+    if (reuse := source.options.get("reuse")) is None:
+        return _solve_by(words, source, core, progress)
+    with _reuse.open_folder(reuse) as folder:
+        return _solve_by([*words, f"--from={folder.path}"], source, core, progress)
+
+
+def _solve_by(
+    words: list[str], source: Source, core: _core.Plan, progress: Progress
+) -> tuple[Chart, str | None]:
     monitor = Monitor(progress, Adviser(source, core))
     if source.options.get("folder") is not None:
         folder = _to_folder(source.options["folder"])

@@ -58,6 +58,7 @@ class Contents(NamedTuple):
     labels: _labels.Labels | None = None
     indices: _arrays.Indices | None = None
     inputs: str = ""
+    revisions: str = ""
 
 
 class StoredJob(NamedTuple):
@@ -154,6 +155,8 @@ def save_folder(chart: Chart, path: str, scripts: Mapping[str, str]) -> None:
     texts = dict(scripts)
     if (labels := chart._labels) is not None:
         texts[_labels.FILE] = _labels.encode(labels, _labels.compute_checksum(chart.points))
+    if chart._revisions:
+        texts[REVISIONS_FILE] = chart._revisions
     texts[JOB_FILE] = json.dumps(chart._complete_job(), indent=2)
     writers |= {name: functools.partial(_write_text, text=text) for name, text in texts.items()}
     if backups := replace_files(folder, writers, chart._inputs):
@@ -182,7 +185,17 @@ def load(path: str | os.PathLike[str], partial: bool = False) -> Contents:
         hint = "" if partial else "; to read its finished points, add partial=True"
         raise FileNotFoundError(f"the run in {folder} is not finished: {e}{hint}") from None
     labels = _labels.read(folder, contents.points)
-    return contents._replace(labels=labels, inputs=read_stored(folder))
+    return contents._replace(
+        labels=labels, inputs=read_stored(folder), revisions=read_revisions(folder)
+    )
+
+
+def read_revisions(folder: Path) -> str:
+    """Return the text of a folder's file of solver revisions, or "" if it has none."""
+    try:
+        return (folder / REVISIONS_FILE).read_text(encoding="ascii", errors="replace")
+    except OSError:
+        return ""
 
 
 def _copy_finished_points(folder: Path, job: StoredJob) -> Contents:
@@ -209,7 +222,7 @@ def clear_open_points(arrays: Iterable[NDArray[Any]], status: NDArray[np.uint8])
         array[is_open] = np.nan
 
 
-def find_oldest_revision(text: bytes | bytearray) -> int:
+def find_oldest_revision(text: str) -> int:
     """Parse the file of a run's solver revisions. Releases before 0.4 recorded none."""
     return min((int(x) for x in text.split() if x.isdigit()), default=0)
 

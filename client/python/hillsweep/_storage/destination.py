@@ -67,7 +67,8 @@ class Folder:
         self._scripts = _core.format_loaders(source.text, source.folder)
         arrays = [*core.outputs, *(f"{x}.error" for x in core.outputs), *dict(core.axes)]
         arrays += ["status", "t"] if core.series_times else ["status"]
-        names = [JOB_FILE, _labels.FILE, *self._scripts, *(f"{x}.npy" for x in arrays)]
+        names = [JOB_FILE, _labels.FILE, charts.REVISIONS_FILE, *self._scripts]
+        names += [f"{x}.npy" for x in arrays]
         charts.check_folder(path, names)
         _check_writable(path)
         self._check_replaceable()
