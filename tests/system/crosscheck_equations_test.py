@@ -51,6 +51,7 @@ BALL = {
         "top": "max(x, t > 1.1)",
         "mean": "mean(x)",
         "time": "last(x > 0.1)",
+        "rebound": "first(peak(x', 0.1))",
         "by_r": "diff(x(2.3), r)",
         "delay": "diff(last(impact), r)",
     },
@@ -81,6 +82,9 @@ PENDULUM = {
     "output": {
         "strobe": "section(x, period, 3)",
         "peaks": "section(x, x' < 0, 2)",
+        "tops": "count(peak(x, 0.1), t > 3)",
+        "last_top": "section(t, peak(x), 2)[0]",
+        "cycle": "repeats(section(x, period, 2), 5)",
         "zeros": "count(x = 0)",
         "fast": "count(sin(50*x) > 0.999)",
         "speed": "x'(first(x < -0.5))",

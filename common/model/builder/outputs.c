@@ -4,6 +4,7 @@
 
 #include "common/model/builder/arrays/arrays.h"
 #include "common/model/builder/inner_results.h"
+#include "common/model/builder/sections.h"
 #include "common/model/builder/statistics.h"
 #include <string.h>
 
@@ -129,7 +130,9 @@ bool outputs_have_name(struct builder *b, struct expr_word w)
     if (o == b->outputs->current)
         return !is_call && !expr_word_is(w, b->parser.text) &&
                (o->array == NULL || o->read_count > 0);
-    return !is_call || o->read_count == 0 || b->outputs->element[o->first].length == LENGTH_SERIES;
+    const struct element *first = &b->outputs->element[o->first];
+    return !is_call || o->read_count == 0 || first->length == LENGTH_SERIES ||
+           (next == '[' && sections_is_formula(b, first->value.node, first->length));
 }
 
 static int refuse_circle(struct builder *b, struct expr_word w, const struct named_output *first)
@@ -162,6 +165,8 @@ int outputs_parse_name(struct builder *b, struct expr_word w, struct expr_value 
     const struct element *e = &b->outputs->element[o->first + index];
     *out = e->value;
     b->length = e->length;
+    if (sections_has_subscript(b, out))
+        return sections_parse_entry(b, w, out);
     const bool has_time = e->length == LENGTH_SERIES && parse_peek(&b->parser) == '(';
     return has_time ? observables_parse_time(b, w, out) : 0;
 }

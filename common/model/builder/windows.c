@@ -50,7 +50,7 @@ int windows_set(struct builder *b, struct expr_word w, const char *at, const str
             output_hints_replace_window(b, w);
         return -1;
     }
-    if (o->trigger.kind != TRIGGER_EVENT)
+    if (o->trigger.kind != TRIGGER_EVENT && o->trigger.kind != TRIGGER_PEAK)
         o->is_closed[0] = o->is_closed[1] = false;
     o->from = bound[0];
     o->to = bound[1];

@@ -36,6 +36,8 @@ typedef uint64_t cause_set; /* one of the causes below, or a union of them */
 #define CAUSE_REST_ON_KINK       CAUSE_BIT(16)
 #define CAUSE_FEW_OSCILLATIONS   CAUSE_BIT(17)
 #define CAUSE_INNER_RESULT       CAUSE_BIT(18)
+#define CAUSE_FLAT_PEAK          CAUSE_BIT(50)
+#define CAUSE_UNDECIDED_PERIOD   CAUSE_BIT(51)
 
 /* spectra and searches */
 #define CAUSE_SPECTRUM       CAUSE_BIT(19)

@@ -48,5 +48,8 @@ const char *direct_find_objection(const struct model *m)
     for (size_t i = 0; i < m->state_count; i++)
         if (!node_is(&m->graph, m->state[i].rhs, 0))
             return "a variable changes between events";
+    for (size_t i = 0; i < m->observable_count; i++)
+        if (m->observable[i].trigger.kind == TRIGGER_PEAK)
+            return "an output has peaks";
     return find_timed_part(m);
 }

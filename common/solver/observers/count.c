@@ -34,6 +34,7 @@ static void skip_count_cycles(struct observer *ob, size_t lane, const struct cyc
     struct count_workspace *w = ob->workspace;
     struct uncertain *count = &w->count[lane];
     const struct uncertain before = w->before_cycle[lane];
+    trigger_skip_cycles(ob, lane, skip);
     count->value += skip->count * (count->value - before.value);
     if (!trigger_closes_cycle(ob, lane))
         count->error = observer_give_up(ob, lane, CAUSE_GRAZED_CONDITION);

@@ -6,7 +6,8 @@
 
 struct first_last_lane {
     struct uncertain result;
-    size_t zone; /* of the transition that gave the result */
+    double found_by; /* the end of the step that gave it */
+    size_t zone;     /* of the transition that gave the result */
     bool is_found, is_doubted;
 };
 
@@ -33,12 +34,9 @@ static void record_transition(struct observer *ob, const struct transition *t)
 {
     struct first_last_workspace *w = ob->workspace;
     struct first_last_lane *l = &w->lane[t->lane];
-    struct uncertain time = transition_time(ob, t);
-    if (t->kind == TRANSITION_DOUBT && ob->what->kind == OBSERVE_VALUE_AT)
-        time.value = t->step->start[t->lane];
-    l->result = ob->what->kind == OBSERVE_VALUE_AT
-                    ? sampler_read_one(&ob->sampler, ob->owner, t->step, t->lane, time)
-                    : time;
+    l->result =
+        ob->what->kind == OBSERVE_VALUE_AT ? transition_sample(ob, t) : transition_time(ob, t);
+    l->found_by = t->step->end[t->lane];
     l->zone = t->zone;
     l->is_found = t->kind != TRANSITION_DOUBT;
 }
@@ -96,6 +94,18 @@ static void note_event(struct observer *ob, const struct dense_step *step, size_
         complete_if_found(ob, lane);
 }
 
+/* A scheduled event may end the skip, and with it the transitions. The last one is then a
+ * repetition of that in the cycle. */
+static void skip_first_last_cycles(struct observer *ob, size_t lane, const struct cycle_skip *skip)
+{
+    struct first_last_workspace *w = ob->workspace;
+    struct first_last_lane *l = &w->lane[lane];
+    const struct uncertain skipped = trigger_skip_cycles(ob, lane, skip);
+    if (ob->what->kind == OBSERVE_LAST && l->is_found &&
+        observer_precedes(ob, lane, w->trigger.lane[lane].cycle_start, l->found_by))
+        l->result = uncertain_add(l->result, skipped);
+}
+
 static void finish_first_last(struct observer *ob, size_t lane, enum trajectory_end end)
 {
     const struct first_last_lane *l = &((struct first_last_workspace *)ob->workspace)->lane[lane];
@@ -113,4 +123,5 @@ const struct observer_kind first_last_observer = {.setup_bytes = sizeof(struct t
                                                   .step = step_first_last,
                                                   .event = note_event,
                                                   .begin_cycle = trigger_begin_cycle,
+                                                  .skip_cycles = skip_first_last_cycles,
                                                   .finish = finish_first_last};

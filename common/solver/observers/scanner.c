@@ -1,6 +1,7 @@
 /* See scanner.h. */
 #include "common/solver/observers/scanner.h"
 
+#include "common/base/extremes.h"
 #include "common/numeric/polynomial.h"
 
 _Static_assert(DENSE_ORDER_MAX <= POLYNOMIAL_DEGREE_MAX, "the root finder takes every step");
@@ -45,6 +46,13 @@ bool scanner_start(struct scanner *s, struct observer *ob, size_t lane)
     return is_valid;
 }
 
+bool scanner_widen(struct scanner *s, struct observer *ob, size_t lane)
+{
+    const bool is_valid = window_widen(&s->window[lane], ob, lane);
+    s->last_due[lane] = ob->owner->direction[lane] * s->window[lane].closes;
+    return is_valid;
+}
+
 int scanner_polynomial(const struct scanner *s, const struct observer *ob, const struct arcs *arcs,
                        double *c)
 {
@@ -66,6 +74,33 @@ double scanner_crossing_error(const double *c, int degree, double s, double erro
     const double linear = error / fabs(slope);
     const double discriminant = 1 - 2 * linear * (curvature / fabs(slope));
     return discriminant > 0 ? 2 * linear / (1 + sqrt(discriminant)) : INFINITY;
+}
+
+/* Where the slope may vanish, its error moves the extremum. That error is taken to be at most the
+ * degree times the signal's error; a shift beyond the parabola's width would change the value. */
+struct uncertain scanner_locate_extremum(const struct scanner *s, const struct observer *ob,
+                                         const struct arcs *arcs, const struct knot *k,
+                                         bool *is_corner)
+{
+    double c[DENSE_ORDER_MAX + 1] = {0}, first[DENSE_ORDER_MAX] = {0}, second[DENSE_ORDER_MAX];
+    const int degree = scanner_polynomial(s, ob, arcs, c);
+    const double length = fabs(arcs->step->end[arcs->lane] - arcs->step->start[arcs->lane]);
+    struct uncertain time = {step_time(arcs->step, arcs->lane, k->s), k->time_error};
+    time.error += step_time_rounding(arcs->step, arcs->lane, k->s);
+    *is_corner = true;
+    if (degree < 2 || length == 0)
+        return time;
+    polynomial_differentiate(c, degree, first);
+    polynomial_differentiate(first, degree - 1, second);
+    const double slope = fabs(polynomial_value(first, degree - 1, k->s));
+    const double curvature = fabs(polynomial_value(second, degree - 2, k->s));
+    if (slope * slope <= 4 * arcs->error * curvature || slope <= degree * arcs->error) {
+        const double shift = find_lesser((slope + degree * arcs->error) / curvature,
+                                         4 * sqrt(arcs->error / curvature));
+        time.error += isnan(shift) ? INFINITY : shift * length;
+        *is_corner = false;
+    }
+    return time;
 }
 
 /* The signal's own error holds on both sides of a kink, wherever exactly that lies. */

@@ -49,6 +49,9 @@ void scanner_fini(struct scanner *s);
 /* Starts the window, with an empty band. Returns false after marking the point as failed. */
 bool scanner_start(struct scanner *s, struct observer *ob, size_t lane);
 
+/* After that, extends it as window_widen does. */
+[[nodiscard]] bool scanner_widen(struct scanner *s, struct observer *ob, size_t lane);
+
 typedef void arcs_visitor(struct observer *ob, const struct arcs *arcs);
 
 /* Calls `visit` for each of the lanes that is not quiet. A window's last step is never quiet. */
@@ -62,6 +65,11 @@ int scanner_polynomial(const struct scanner *s, const struct observer *ob, const
 /* Returns how far in s a crossing of a level moves if the polynomial has the `error`, or infinity
  * if the curvature could prevent the crossing. */
 double scanner_crossing_error(const double *c, int degree, double s, double error);
+
+/* Returns the time of an extremum at a knot. It is a corner if the signal has a slope there. */
+struct uncertain scanner_locate_extremum(const struct scanner *s, const struct observer *ob,
+                                         const struct arcs *arcs, const struct knot *k,
+                                         bool *is_corner);
 
 static inline void scanner_set_band(struct scanner *s, size_t lane, double low, double high)
 {

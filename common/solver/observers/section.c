@@ -1,11 +1,13 @@
 /* A Poincaré section: a node at the last `length` firings of a trigger, in the order of time and
- * padded with NaN in front. The observable's own array serves as a ring buffer.
+ * padded with NaN in front. The observable's own array serves as a ring buffer, unless it stores
+ * only a digest.
  *
  * A doubtful firing would shift all earlier entries, so their errors become infinite, as do
  * those of the padding. */
 #include "common/solver/observers/trigger.h"
 
 #include "common/base/extremes.h"
+#include "common/solver/observers/section_digest.h"
 #include <assert.h>
 
 #define PERIODS_MAX 0x1p52
@@ -20,10 +22,30 @@ struct section_lane {
     double drift; /* the most by which the phase of a copied entry may be wrong, in time */
 };
 
+struct section_setup {
+    struct trigger_setup trigger;
+    size_t distance; /* its slot, or NO_SLOT */
+};
+
 struct section_workspace {
     struct trigger_follower trigger;
     struct section_lane lane[OBSERVER_LANES_MAX];
+    double *rings; /* [lane][2][depth] the values and errors behind a digest; otherwise NULL */
 };
+
+static size_t count_entries(const struct observer *ob)
+{
+    return section_digest_count_entries(ob->what);
+}
+
+static struct observed find_ring(const struct observer *ob, size_t lane)
+{
+    double *rings = ((const struct section_workspace *)ob->workspace)->rings;
+    const size_t depth = ob->what->depth;
+    return rings != NULL
+               ? (struct observed){rings + 2 * lane * depth, rings + (2 * lane + 1) * depth}
+               : observer_result(ob, lane);
+}
 
 static bool is_stroboscopic(const struct observable *what)
 {
@@ -33,6 +55,7 @@ static bool is_stroboscopic(const struct observable *what)
 static void plan_section(struct observer_plan *plan, const struct observable *what, void *setup)
 {
     sampler_plan(plan, what->node);
+    ((struct section_setup *)setup)->distance = observer_plan_point_node(plan, what->distance);
     if (is_stroboscopic(what))
         ((struct trigger_setup *)setup)->level = observer_plan_point_node(plan, what->trigger.node);
     else
@@ -43,15 +66,22 @@ static void create_section(struct observer *ob)
 {
     trigger_create(ob);
     observer_create_sampler(ob);
+    if (ob->what->depth > 0)
+        ((struct section_workspace *)ob->workspace)->rings =
+            mem_alloc(2 * ob->owner->lanes * ob->what->depth, sizeof(double));
 }
 
-static void add_entry(struct observer *ob, const struct dense_step *step, size_t lane,
-                      struct uncertain time)
+static void destroy_section(struct observer *ob)
+{
+    trigger_destroy(ob);
+    mem_free(((struct section_workspace *)ob->workspace)->rings);
+}
+
+static void add_entry(struct observer *ob, size_t lane, struct uncertain x)
 {
     struct section_workspace *w = ob->workspace;
-    const struct observed ring = observer_result(ob, lane);
-    const struct uncertain x = sampler_read_one(&ob->sampler, ob->owner, step, lane, time);
-    const size_t at = w->lane[lane].count++ % ob->what->length;
+    const struct observed ring = find_ring(ob, lane);
+    const size_t at = w->lane[lane].count++ % count_entries(ob);
     ring.value[at] = x.value;
     ring.error[at] = x.error;
 }
@@ -60,7 +90,7 @@ static void add_transition(struct observer *ob, const struct transition *t)
 {
     struct section_lane *l = &((struct section_workspace *)ob->workspace)->lane[t->lane];
     if (t->kind == TRANSITION_FIRES)
-        add_entry(ob, t->step, t->lane, transition_time(ob, t));
+        add_entry(ob, t->lane, transition_sample(ob, t));
     if (t->kind == TRANSITION_DOUBT) {
         l->doubted = l->count;
         l->has_doubt = true;
@@ -120,7 +150,7 @@ static bool start_strobe(struct observer *ob, size_t lane)
         ceil(fabs(window->begin.value - initial.value) / period.value - find_lesser(slack, 0.25));
     l->last = floor(span / period.value + find_lesser(slack, 0.25));
     if (!o->plan->shared->has_stops)
-        l->next = find_greater(l->next, l->last + 1 - (double)ob->what->length);
+        l->next = find_greater(l->next, l->last + 1 - (double)count_entries(ob));
     await_strobe(ob, lane);
     return true;
 }
@@ -132,13 +162,13 @@ static void step_strobe(struct observer *ob, const struct dense_step *step, size
         (step->end[lane] - ob->owner->lane[lane].initial.value) / l->period.value;
     /* Entries that this step would overwrite are skipped. */
     l->next =
-        find_greater(l->next, floor(find_lesser(reached, l->last)) - (double)ob->what->length - 1);
+        find_greater(l->next, floor(find_lesser(reached, l->last)) - (double)count_entries(ob) - 1);
     while (l->next <= l->last) {
         const struct uncertain time = find_strobe_time(ob, lane);
         if (observer_precedes(ob, lane, step->end[lane], time.value) &&
             !observer_is_at(ob, step, lane, time))
             break;
-        add_entry(ob, step, lane, time);
+        add_entry(ob, lane, sampler_read_one(&ob->sampler, ob->owner, step, lane, time));
         l->next++;
     }
     if (step_is_unreliable(step, lane) && ob->owner->plan->shared->has_stops)
@@ -161,7 +191,7 @@ static bool begin_strobe_cycle(struct observer *ob, size_t lane, const struct li
     const double elapsed = (cycle->start - ob->owner->lane[lane].initial.value) / l->period.value;
     const double next = ceil(elapsed);
     if (!(mismatch <= 4 * rounding && fabs(next - elapsed - 0.5) < 0.48 &&
-          entries <= find_lesser(l->last - next, (double)ob->what->length)) ||
+          entries <= find_lesser(l->last - next, (double)count_entries(ob))) ||
         !window_begin_cycle(&w->trigger.scanner.window[lane], ob, lane, cycle, limit))
         return false;
     l->next = next;
@@ -208,19 +238,38 @@ static bool begin_section_cycle(struct observer *ob, size_t lane, const struct l
                                      : trigger_begin_cycle(ob, lane, cycle, limit);
 }
 
-/* Adds entries that repeat those of the cycle. Whole cycles that would be overwritten are left out.
- */
-static void copy_entries(struct observer *ob, size_t lane, double count)
+static void shift_entries(struct observer *ob, size_t lane, struct uncertain shift)
+{
+    const struct observed ring = find_ring(ob, lane);
+    for (size_t k = 0; k < count_entries(ob); k++) {
+        const struct uncertain x =
+            uncertain_add((struct uncertain){ring.value[k], ring.error[k]}, shift);
+        ring.value[k] = x.value;
+        ring.error[k] = x.error;
+    }
+}
+
+/* Adds entries that repeat those of the cycle, apart from its `drift`. Whole cycles that would be
+ * overwritten are left out. */
+static void copy_entries(struct observer *ob, size_t lane, double count, struct uncertain drift)
 {
     struct section_lane *l = &((struct section_workspace *)ob->workspace)->lane[lane];
-    const struct observed ring = observer_result(ob, lane);
-    const size_t length = ob->what->length, entries = l->count - l->before_cycle;
-    if (entries == 0 || entries > length)
-        return; /* the last cycle of the window fills the section */
-    count -= find_greater(floor((count - (double)length) / (double)entries), 0) * (double)entries;
+    const struct observed ring = find_ring(ob, lane);
+    const size_t length = count_entries(ob), entries = l->count - l->before_cycle;
+    if (entries == 0)
+        return;
+    const double kept =
+        entries > length ? 0 : (double)length; /* else one cycle fills the section */
+    const double omitted = find_greater(floor((count - kept) / (double)entries), 0);
+    if (drift.value != 0)
+        shift_entries(ob, lane, (struct uncertain){omitted * drift.value, omitted * drift.error});
+    count = entries > length ? 0 : count - omitted * (double)entries;
     for (const size_t end = l->count + (size_t)count; l->count < end; l->count++) {
-        ring.value[l->count % length] = ring.value[(l->count - entries) % length];
-        ring.error[l->count % length] = ring.error[(l->count - entries) % length];
+        const size_t from = (l->count - entries) % length;
+        const struct uncertain x =
+            uncertain_add((struct uncertain){ring.value[from], ring.error[from]}, drift);
+        ring.value[l->count % length] = x.value;
+        ring.error[l->count % length] = x.error;
     }
 }
 
@@ -229,13 +278,17 @@ static void skip_section_cycles(struct observer *ob, size_t lane, const struct c
 {
     struct section_lane *l = &((struct section_workspace *)ob->workspace)->lane[lane];
     if (is_stroboscopic(ob->what)) {
-        copy_entries(ob, lane, l->last + 1 - l->next);
+        copy_entries(ob, lane, l->last + 1 - l->next, (struct uncertain){0, 0});
         observer_complete(ob, lane);
         return;
     }
     const bool is_doubted =
         (l->has_doubt && l->doubted >= l->before_cycle) || !trigger_closes_cycle(ob, lane);
-    copy_entries(ob, lane, skip->count * (double)(l->count - l->before_cycle));
+    const struct uncertain drift =
+        trigger_find_drift(ob, lane, trigger_skip_cycles(ob, lane, skip));
+    copy_entries(ob, lane, skip->count * (double)(l->count - l->before_cycle),
+                 (struct uncertain){drift.value / skip->count,
+                                    (drift.error + 0x1p-52 * fabs(drift.value)) / skip->count});
     l->doubted = is_doubted ? l->count : l->doubted;
     l->has_doubt |= is_doubted;
     if (is_doubted)
@@ -259,11 +312,22 @@ static void rotate(double *x, size_t count, size_t first)
     reverse(x, count);
 }
 
+static void store_digest(struct observer *ob, size_t lane)
+{
+    const size_t slot = ((const struct section_setup *)ob->setup->own)->distance;
+    const struct uncertain distance =
+        slot != NO_SLOT ? observer_point_value(ob->owner, slot, lane) : (struct uncertain){0, 0};
+    const struct uncertain x = section_digest_compute(ob->what, find_ring(ob, lane), distance);
+    if (slot != NO_SLOT && isinf(x.error) && ob->causes[lane] == CAUSE_NONE)
+        observer_give_up(ob, lane, CAUSE_UNDECIDED_PERIOD);
+    observer_store(ob, lane, x);
+}
+
 static void finish_section(struct observer *ob, size_t lane, enum trajectory_end end)
 {
     const struct section_lane *l = &((struct section_workspace *)ob->workspace)->lane[lane];
-    const struct observed ring = observer_result(ob, lane);
-    const size_t length = ob->what->length;
+    const struct observed ring = find_ring(ob, lane);
+    const size_t length = count_entries(ob);
     assert(length > 0);
     const bool is_known = observer_is_complete(ob, lane);
     const struct uncertain padding = missing_value(is_known ? TRAJECTORY_STOPPED : end);
@@ -275,13 +339,17 @@ static void finish_section(struct observer *ob, size_t lane, enum trajectory_end
         ring.error[n % length] = INFINITY;
     rotate(ring.value, length, l->count % length);
     rotate(ring.error, length, l->count % length);
+    if (ob->what->depth > 0 && is_known)
+        store_digest(ob, lane);
+    else if (ob->what->depth > 0)
+        observer_store(ob, lane, padding);
 }
 
-const struct observer_kind section_observer = {.setup_bytes = sizeof(struct trigger_setup),
+const struct observer_kind section_observer = {.setup_bytes = sizeof(struct section_setup),
                                                .workspace_bytes = sizeof(struct section_workspace),
                                                .plan = plan_section,
                                                .create = create_section,
-                                               .destroy = trigger_destroy,
+                                               .destroy = destroy_section,
                                                .start = start_section,
                                                .step = step_section,
                                                .event = note_event,

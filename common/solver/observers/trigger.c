@@ -4,6 +4,7 @@
 #include "common/solver/observers/trigger.h"
 
 #include "common/base/extremes.h"
+#include "common/model/analysis/periodicity.h"
 #include "common/numeric/polynomial.h"
 #include "common/solver/observers/average_lanes.h"
 
@@ -12,12 +13,21 @@
 #define REST_GAP        0x1p-49 /* relative: a state that rests beyond a level is closer to it */
 #define INSTANT         0x1p-60 /* of a window; a bridging step at its start is shorter */
 
+static bool is_peak(const struct observer *ob)
+{
+    return ob->timing->trigger.kind == TRIGGER_PEAK;
+}
+
 void trigger_plan(struct observer_plan *plan, const struct observable *what, void *own)
 {
     const struct trigger *trigger = &observable_timing(plan->model, what)->trigger;
     struct trigger_setup *setup = own;
     node_id level;
-    if (trigger->kind == TRIGGER_EVENT)
+    setup->drift =
+        observer_plan_point_node(plan, periodicity_find_drift(&plan->shared->view.graph, what));
+    if (trigger->kind == TRIGGER_PEAK)
+        peak_trigger_plan(plan, what, setup);
+    if (trigger->kind == TRIGGER_PEAK || trigger->kind == TRIGGER_EVENT)
         return;
     setup->f = peel_condition(&plan->shared->view.graph, trigger->node, &level);
     setup->signal = scanner_plan(plan, setup->f.core);
@@ -28,14 +38,19 @@ void trigger_create(struct observer *ob)
 {
     const enum trigger_kind kind = ob->timing->trigger.kind;
     average_lanes_create(ob, 0);
-    if (kind == TRIGGER_POSITIVE || kind == TRIGGER_ZERO)
+    if (kind == TRIGGER_PEAK)
+        ((struct trigger_follower *)ob->workspace)->peak =
+            mem_alloc(ob->owner->lanes, sizeof(struct peak_lane));
+    if (kind == TRIGGER_POSITIVE || kind == TRIGGER_ZERO || kind == TRIGGER_PEAK)
         scanner_init(&((struct trigger_follower *)ob->workspace)->scanner, ob,
                      ((const struct trigger_setup *)ob->setup->own)->signal);
 }
 
 void trigger_destroy(struct observer *ob)
 {
-    scanner_fini(&((struct trigger_follower *)ob->workspace)->scanner);
+    struct trigger_follower *w = ob->workspace;
+    scanner_fini(&w->scanner);
+    mem_free(w->peak);
 }
 
 bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle)
@@ -48,6 +63,8 @@ bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle)
         return false;
     if (ob->averages != NULL)
         average_lanes_start(ob, lane, &w->scanner.window[lane]);
+    if (is_peak(ob))
+        return peak_trigger_start(ob, lane);
     if (ob->timing->trigger.kind == TRIGGER_EVENT) {
         observer_wait(ob, lane, w->scanner.window[lane].closes);
     } else if (isnan(observer_point_value(ob->owner, setup->level, lane).value)) {
@@ -60,26 +77,65 @@ bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle)
 
 bool trigger_is_settled(const struct observer *ob, size_t lane)
 {
-    const struct trigger_lane *l = &((const struct trigger_follower *)ob->workspace)->lane[lane];
-    return !l->in_zone || l->is_lost;
+    const struct trigger_follower *w = ob->workspace;
+    if (is_peak(ob))
+        return !w->peak[lane].zigzag.is_weak && !w->peak[lane].zigzag.may_have_turned;
+    return !w->lane[lane].in_zone || w->lane[lane].is_lost;
+}
+
+static int find_cycle_side(const struct observer *ob, size_t lane)
+{
+    const struct trigger_follower *w = ob->workspace;
+    return is_peak(ob) ? w->peak[lane].zigzag.is_rising : w->lane[lane].computed;
 }
 
 bool trigger_begin_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
                          double *limit)
 {
     struct trigger_follower *w = ob->workspace;
-    w->lane[lane].cycle_side = w->lane[lane].computed;
+    w->lane[lane].cycle_side = find_cycle_side(ob, lane);
+    w->lane[lane].cycle_start = cycle->start;
+    w->lane[lane].cycle_length = cycle->length;
     if (!trigger_is_settled(ob, lane) ||
-        !window_begin_cycle(&w->scanner.window[lane], ob, lane, cycle, limit))
+        !(is_peak(ob) ? peak_trigger_begin_cycle(ob, lane, cycle, limit)
+                      : window_begin_cycle(&w->scanner.window[lane], ob, lane, cycle, limit)))
         return false;
     *limit -= cycle->length.value;
     return true;
 }
 
+/* A top of the last cycle has its successor just before the end of the skip. */
+struct uncertain trigger_skip_cycles(struct observer *ob, size_t lane,
+                                     const struct cycle_skip *skip)
+{
+    struct trigger_follower *w = ob->workspace;
+    const struct trigger_lane *l = &w->lane[lane];
+    const double time = skip->count * l->cycle_length.value;
+    const struct uncertain skipped = {time, skip->time_error + skip->count * l->cycle_length.error +
+                                                0x1p-53 * fabs(time)};
+    struct summit *top = is_peak(ob) ? &w->peak[lane].top : NULL;
+    if (top != NULL && observer_precedes(ob, lane, l->cycle_start, top->time.value)) {
+        top->time = uncertain_add(top->time, skipped);
+        top->sample = uncertain_add(top->sample, trigger_find_drift(ob, lane, skipped));
+    }
+    return skipped;
+}
+
+struct uncertain trigger_find_drift(const struct observer *ob, size_t lane, struct uncertain time)
+{
+    const struct trigger_setup *setup = ob->setup->own;
+    if (setup->drift == NO_SLOT)
+        return (struct uncertain){0, 0};
+    const struct uncertain slope = observer_point_value(ob->owner, setup->drift, lane);
+    const double drift = slope.value * time.value;
+    return (struct uncertain){drift, fabs(slope.value) * time.error +
+                                         slope.error * fabs(time.value) + 0x1p-53 * fabs(drift)};
+}
+
 bool trigger_closes_cycle(const struct observer *ob, size_t lane)
 {
     const struct trigger_lane *l = &((const struct trigger_follower *)ob->workspace)->lane[lane];
-    return trigger_is_settled(ob, lane) && l->computed == l->cycle_side;
+    return trigger_is_settled(ob, lane) && find_cycle_side(ob, lane) == l->cycle_side;
 }
 
 static bool is_condition(const struct observer *ob)
@@ -87,7 +143,7 @@ static bool is_condition(const struct observer *ob)
     return ob->timing->trigger.kind == TRIGGER_POSITIVE;
 }
 
-static void report(struct observer *ob, struct transition *t)
+void trigger_report(struct observer *ob, struct transition *t)
 {
     const struct trigger_follower *w = ob->workspace;
     t->zone = w->lane[t->lane].zone;
@@ -99,7 +155,8 @@ static void report(struct observer *ob, struct transition *t)
 static void report_time(struct observer *ob, const struct dense_step *step, size_t lane,
                         enum transition_kind kind, struct uncertain time)
 {
-    report(ob, &(struct transition){.kind = kind, .step = step, .lane = lane, .time = time});
+    trigger_report(ob,
+                   &(struct transition){.kind = kind, .step = step, .lane = lane, .time = time});
 }
 
 /* Returns the cause of an undecided zone. An event ends its step in the zone of its condition. */
@@ -112,16 +169,15 @@ static cause_set explain_zone(const struct observer *ob)
     return CAUSE_GRAZED_CONDITION;
 }
 
-/* The cause is CAUSE_NONE if the doubt follows from an infinite error, or from an earlier doubt. */
-static void report_doubt(struct observer *ob, const struct dense_step *step, size_t lane,
-                         double time, double doubt, cause_set cause)
+void trigger_report_doubt(struct observer *ob, const struct dense_step *step, size_t lane,
+                          double time, double doubt, cause_set cause)
 {
     observer_give_up(ob, lane, cause);
-    report(ob, &(struct transition){.kind = TRANSITION_DOUBT,
-                                    .step = step,
-                                    .lane = lane,
-                                    .doubt = doubt,
-                                    .time = {time, INFINITY}});
+    trigger_report(ob, &(struct transition){.kind = TRANSITION_DOUBT,
+                                            .step = step,
+                                            .lane = lane,
+                                            .doubt = doubt,
+                                            .time = {time, INFINITY}});
 }
 
 /* ---- times ---- */
@@ -160,6 +216,16 @@ struct uncertain transition_time(struct observer *ob, const struct transition *t
     const double length = fabs(t->step->end[t->lane] - t->step->start[t->lane]);
     return (struct uncertain){
         time, isinf(shift) ? shift : (shift + 0x1p-51) * length + 0x1p-53 * fabs(time)};
+}
+
+struct uncertain transition_sample(struct observer *ob, const struct transition *t)
+{
+    if (t->sample != NULL)
+        return *t->sample;
+    struct uncertain time = transition_time(ob, t);
+    if (t->kind == TRANSITION_DOUBT)
+        time.value = t->step->start[t->lane];
+    return sampler_read_one(&ob->sampler, ob->owner, t->step, t->lane, time);
 }
 
 /* ---- zones ---- */
@@ -212,7 +278,8 @@ static void leave_zone(struct observer *ob, const struct dense_step *step, size_
     struct trigger_lane *l = &((struct trigger_follower *)ob->workspace)->lane[lane];
     const double doubt = l->in_zone ? count_doubts(ob, lane, side) : 0;
     if (doubt > 0)
-        report_doubt(ob, step, lane, l->zone_to, doubt, l->is_lost ? CAUSE_NONE : explain_zone(ob));
+        trigger_report_doubt(ob, step, lane, l->zone_to, doubt,
+                             l->is_lost ? CAUSE_NONE : explain_zone(ob));
     l->in_zone = l->is_exact = l->is_lost = false;
     l->certain = side;
     l->zone++;
@@ -234,8 +301,8 @@ static void stay_in_zone(struct observer *ob, const struct probe *p)
     if (!l->is_lost && (l->turns > 1 || isinf(p->error))) {
         l->is_lost = true;
         l->is_exact = false;
-        report_doubt(ob, p->arcs->step, lane, l->zone_to, INFINITY,
-                     isinf(p->error) ? CAUSE_NONE : explain_zone(ob));
+        trigger_report_doubt(ob, p->arcs->step, lane, l->zone_to, INFINITY,
+                             isinf(p->error) ? CAUSE_NONE : explain_zone(ob));
     }
 }
 
@@ -282,7 +349,7 @@ static void change_side(struct observer *ob, const struct probe *p, int side)
     }
     if (is_leaving) /* bridging steps may have hidden that until now */
         t.time.error += fabs(t.time.value - w->scanner.window[arcs->lane].begin.value);
-    report(ob, &t);
+    trigger_report(ob, &t);
 }
 
 /* A condition such as x <= 0 also holds where the node rests on its level. */
@@ -349,7 +416,7 @@ static void end_window(struct observer *ob, const struct dense_step *step, size_
         report_time(ob, step, lane, TRANSITION_CEASES, time);
     }
     if (step_is_unreliable(step, lane) && !l->is_lost)
-        report_doubt(ob, step, lane, time.value, INFINITY, CAUSE_NONE);
+        trigger_report_doubt(ob, step, lane, time.value, INFINITY, CAUSE_NONE);
     leave_zone(ob, step, lane, 0);
     observer_complete(ob, lane);
 }
@@ -461,6 +528,10 @@ static void visit_outer_instant(struct observer *ob, const struct dense_step *st
 void trigger_step(struct observer *ob, const struct dense_step *step, uint32_t lanes)
 {
     struct trigger_follower *w = ob->workspace;
+    if (is_peak(ob)) {
+        peak_trigger_step(ob, step, lanes);
+        return;
+    }
     if (ob->timing->trigger.kind != TRIGGER_EVENT) {
         scanner_step(&w->scanner, ob, step, lanes & ~find_instant_steps(ob, step, lanes),
                      visit_arcs);
@@ -472,13 +543,45 @@ void trigger_step(struct observer *ob, const struct dense_step *step, uint32_t l
     }
 }
 
+static bool has_own_condition(const struct observer *ob, const struct model_event *e)
+{
+    const struct model_event *part = ob->owner->plan->model->event;
+    bool has = false;
+    for (size_t k = e->first; is_condition(ob) && !e->is_auxiliary && k < e->end; k++)
+        has |= part[k].condition == ob->timing->trigger.node;
+    return has;
+}
+
+/* An event with the same condition has located this crossing, so the condition has become true,
+ * whatever the errors say. The node leaves the level as it leaves an exact zero. */
+static void share_crossing(struct observer *ob, const struct dense_step *step, size_t lane)
+{
+    struct trigger_lane *l = &((struct trigger_follower *)ob->workspace)->lane[lane];
+    const struct uncertain time = step_end(step, lane);
+    if (!l->in_zone || l->is_lost || l->is_exact || l->turns > 0 || l->certain >= 0 ||
+        isinf(time.error) || count_doubts(ob, lane, 1) > 0)
+        return;
+    if (l->computed < 0)
+        report_time(ob, step, lane, TRANSITION_FIRES, time);
+    l->computed = 1;
+    l->is_exact = true;
+    l->heading = 0;
+    l->zone_from = l->zone_to = time.value;
+}
+
 void trigger_event(struct observer *ob, const struct dense_step *step, size_t lane, size_t event)
 {
     struct trigger_follower *w = ob->workspace;
     const struct window *window = &w->scanner.window[lane];
     const struct uncertain time = step_end(step, lane);
     const struct model_event *e = &ob->owner->plan->model->event[event];
+    if (is_peak(ob)) {
+        peak_trigger_event(ob, step, lane, event);
+        return;
+    }
     visit_outer_instant(ob, step, lane, e->stops);
+    if (has_own_condition(ob, e))
+        share_crossing(ob, step, lane);
     if (ob->timing->trigger.kind == TRIGGER_EVENT && ob->timing->trigger.event == e->first) {
         const bool may_precede = window->begin.value != ob->owner->lane[lane].initial.value;
         const double gap = find_lesser(
@@ -490,8 +593,8 @@ void trigger_event(struct observer *ob, const struct dense_step *step, size_t la
                                 (observer_is_at(ob, step, lane, window->begin) ||
                                  observer_is_at(ob, step, lane, window->end));
         if (gap < time.error && !is_ordered)
-            report_doubt(ob, step, lane, time.value, isinf(time.error) ? INFINITY : 1,
-                         CAUSE_COINCIDENT_TIME);
+            trigger_report_doubt(ob, step, lane, time.value, isinf(time.error) ? INFINITY : 1,
+                                 CAUSE_COINCIDENT_TIME);
         w->lane[lane].zone++;
     }
     if (e->stops)

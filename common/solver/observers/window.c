@@ -49,3 +49,17 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
     observer_wait(ob, lane, w->opens);
     return observer_extend(ob, lane, closes_late ? &(struct uncertain){w->closes, 0} : &w->end);
 }
+
+bool window_widen(struct window *w, struct observer *ob, size_t lane)
+{
+    const struct lane *l = &ob->owner->lane[lane];
+    w->begin = l->initial;
+    w->opens = w->begin.value;
+    observer_wait(ob, lane, w->opens);
+    if (!observer_precedes(ob, lane, w->end.value, l->final.value))
+        return true;
+    w->end = l->final;
+    w->includes_end = true;
+    w->closes = w->end.value - find_inset(w, ob, lane, w->end);
+    return observer_extend(ob, lane, &w->end);
+}

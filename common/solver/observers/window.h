@@ -18,6 +18,9 @@ struct window {
  * beginning. Returns false after marking the point as failed. */
 bool window_start(struct window *w, struct observer *ob, size_t lane);
 
+/* After that, extends the window and the integration to the whole span of the model's times. */
+[[nodiscard]] bool window_widen(struct window *w, struct observer *ob, size_t lane);
+
 /* As begin_cycle of struct observer_kind, for an observer that needs one whole cycle in its window.
  */
 static inline bool window_begin_cycle(const struct window *w, const struct observer *ob,

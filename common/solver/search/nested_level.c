@@ -119,6 +119,7 @@ static void add_inputs(struct nested_level *l, struct nested_observable *o)
     add_signal_inputs(l, o, ROLE_SIGNAL, own->node);
     if (own->trigger.kind != TRIGGER_PERIODIC)
         add_signal_inputs(l, o, ROLE_CONDITION, own->trigger.node);
+    add_signal_inputs(l, o, ROLE_CONDITION, own->drop);
 }
 
 /* Appends the nodes of the observable's rows, and lists the inner results in them. The row of a
@@ -151,7 +152,9 @@ static bool has_moving_switch(const struct nested_level *l)
     node_id *signal AUTO_FREE = mem_alloc(l->observable_count, sizeof *signal), unused;
     for (size_t k = 0; k < l->observable_count; k++) {
         const struct observable *o = &l->owner->observable[l->observable[k].index];
-        if (uses_results(g, o->trigger.node))
+        if (uses_results(g, o->trigger.node) && o->trigger.kind == TRIGGER_PEAK)
+            signal[k] = o->trigger.node;
+        else if (uses_results(g, o->trigger.node))
             signal[k] = peel_condition(g, o->trigger.node, &unused).core;
         else if (o->kind == OBSERVE_MAX || o->kind == OBSERVE_MIN)
             signal[k] = peel_monotonic(l->model, o->node, &unused).core;
@@ -259,6 +262,8 @@ static void add_copy(struct nested_level *l, const struct nested_observable *o, 
                              [ROLE_TO] = &x.to};
     for (enum input_role role = ROLE_SIGNAL; role <= ROLE_TO; role++)
         *root[role] = replace_inputs(&m->graph, o, copy, role, *root[role]);
+    if (x.drop != NODE_NONE)
+        x.drop = replace_inputs(&m->graph, o, copy, ROLE_CONDITION, x.drop);
     if (x.kind == OBSERVE_VALUE_AT)
         x.index = m->graph.node[m->output[o->timing->first_output + copy].node].index;
     model_add_output(m, "copy", model_add_observable(m, &x), x.length);

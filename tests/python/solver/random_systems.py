@@ -316,7 +316,11 @@ def measurements(d):
 def section(d):
     length = d.choice([0, 1, 100000, 1e9]) if d.is_wild() else d.choice([2, 8, 64])
     when = "period" if d.frequency and d.chance(0.5) else d.condition()
-    d.add_output(f"section({d.choice([d.real_state(), d.of_state(1)])}, {when}, {length})")
+    if d.chance(0.4):
+        when = f"peak({d.of_state(1)}, {d.choice([0, 0.01, 1])})"
+        d.add_output(f"{d.choice(['first', 'last', 'count'])}({when})")
+    entries = f"section({d.choice([d.real_state(), d.of_state(1)])}, {when}, {length})"
+    d.add_output(d.choice([entries, entries, f"{entries}[-2]", f"repeats({entries}, 0.01)"]))
 
 
 @feature(0.08)

@@ -4,7 +4,8 @@
  * A large sum over a matrix is not written out at all (product.h).
  *
  * A "sum" here may also combine its terms by max or min. It does so in a chain, not a tree, because
- * each operation is a switch for the solver, and a running extremum rarely changes its branch. */
+ * each operation is a switch for the solver, and a running extremum rarely changes its branch.
+ * argmax and argmin follow the same chain, and give the index of the first extremal term. */
 #include "common/model/builder/arrays/arrays.h"
 
 #include "common/base/arena.h"
@@ -20,6 +21,8 @@ struct sum {
     index_set outer_indices;
     struct expr_word coefficient; /* the name of an array that is a factor of the term, or empty */
     struct expr_value value;
+    bool seeks_index;  /* it is argmax or argmin, ... */
+    node_id winner;    /* ... and this is its result so far */
     size_t term_count; /* without those that are skipped */
     size_t length;
 };
@@ -39,9 +42,16 @@ static struct expr_word find_term(const char *open)
     return (struct expr_word){open + 1, (size_t)(expr_skip_argument(open + 1) - open - 1)};
 }
 
+static enum node_op find_operation(struct expr_word w)
+{
+    if (expr_word_is(w, "max") || expr_word_is(w, "argmax"))
+        return NODE_MAX;
+    return expr_word_is(w, "min") || expr_word_is(w, "argmin") ? NODE_MIN : NODE_ADD;
+}
+
 int sum_find_extremum_index(const struct arrays_builder *a, struct expr_word w, const char **end)
 {
-    if (!expr_word_is(w, "max") && !expr_word_is(w, "min"))
+    if (find_operation(w) == NODE_ADD)
         return INDEX_NONE;
     const char *open = expr_skip_spaces(w.at + w.len);
     const int index = sum_find_index(a, open, end);
@@ -156,6 +166,23 @@ static int combine(struct builder *b, struct sum *s, const struct expr_value *x)
     return 0;
 }
 
+/* A NaN in any term makes the winner NaN, since it also spreads through the running extremum. */
+static int challenge_winner(struct builder *b, struct sum *s, const struct expr_value *x, size_t k)
+{
+    struct expr_graph *g = &b->m->graph;
+    if (parse_require_real(&b->parser, s->open, x, "the argument of argmax or argmin"))
+        return -1;
+    const node_id index = node_constant(g, (double)k), best = s->value.node.re;
+    if (s->term_count == 0)
+        s->winner = index;
+    else
+        s->winner = node_where(g,
+                               s->op == NODE_MAX ? node_at_least(g, best, x->node.re)
+                                                 : node_at_least(g, x->node.re, best),
+                               s->winner, index);
+    return 0;
+}
+
 static int add_term(struct builder *b, struct sum *s, size_t k)
 {
     struct expr_parser *p = &b->parser;
@@ -171,7 +198,7 @@ static int add_term(struct builder *b, struct sum *s, size_t k)
         return -1;
     if (parse_peek(p) != ',')
         return parse_close(p, s->open); /* which reports the unexpected character */
-    return combine(b, s, &x);
+    return s->seeks_index && challenge_winner(b, s, &x, k) ? -1 : combine(b, s, &x);
 }
 
 static int add_all_terms(struct builder *b, struct sum *s)
@@ -248,7 +275,8 @@ static int evaluate_sum(struct builder *b, struct sum *s)
     const bool skips_unselected = b->parser.skips_unselected;
     const index_set exhaustive = a->exhaustive;
     const struct expr_value zero = value_real(node_constant(&b->m->graph, 0));
-    s->coefficient = find_coefficient(a, s->term);
+    s->coefficient =
+        s->seeks_index ? (struct expr_word){s->term.at, 0} : find_coefficient(a, s->term);
     const char *coefficient = s->coefficient.len > 0 ? s->coefficient.at : NULL;
     if (s->op == NODE_ADD && b->argument == NULL &&
         product_parse_sum(b, s->term, s->index, coefficient, &s->value)) {
@@ -295,7 +323,8 @@ OWN_STACK_FRAME static struct sum *create_sum(struct arrays_builder *a, struct e
     struct sum *s = mem_alloc(1, sizeof *s);
     s->open = open;
     s->index = index;
-    s->op = expr_word_is(w, "max") ? NODE_MAX : expr_word_is(w, "min") ? NODE_MIN : NODE_ADD;
+    s->op = find_operation(w);
+    s->seeks_index = expr_word_is(w, "argmax") || expr_word_is(w, "argmin");
     s->term = find_term(open);
     s->outer_indices = indices_find_free(a, s->term) & ~(1U << index);
     for (size_t i = 0; i < a->index_count; i++)
@@ -320,7 +349,7 @@ int sum_parse(struct builder *b, struct expr_word w, struct expr_value *out)
     const int status = s->length > 0 ? 0 : evaluate_sum(b, s);
     if (status == 0) {
         *find_latest(b->arrays, open) = *s;
-        *out = s->value;
+        *out = s->seeks_index ? value_real(s->winner) : s->value;
         b->length = s->length;
         b->parser.at = end + 1;
     }

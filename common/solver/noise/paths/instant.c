@@ -94,7 +94,9 @@ path_set instant_fire(struct level *l, path_set lanes, const double *time)
 {
     const struct watches *w = &l->scheme->watches;
     l->event_time = time;
+    peak_records_follow(l, lanes, time, false);
     const path_set reset = events_fire(&l->events, lanes);
+    peak_records_follow(l, reset, time, true);
     if (l->events.endless != 0 && l->outcome == PATHS_DONE)
         l->outcome = PATHS_ENDLESS_EVENT;
     /* Such an event occurs again when its variable first touches the threshold from beyond it.
@@ -211,6 +213,10 @@ void instant_start(struct level *l)
     for (size_t i = 0; i < s->watches.count; i++)
         if (find_beyond(l, find_wall(&s->watches, i)) != 0)
             l->outcome = PATHS_BEYOND_WALL;
+    path_row time;
+    FOR_PATHS (k, *l->block.live)
+        time[k] = level_find_mesh(l, k)->scan.from;
+    peak_records_follow(l, *l->block.live, time, false);
 }
 
 /* A comparison such as x <= 0 is false just after a launch from x = 0. Sets the distances of such

@@ -32,9 +32,14 @@ struct level *level_create(const struct mesh *mesh, enum isa isa, size_t capacit
     for (size_t i = 0; i < m->state_count; i++)
         l->state[i] = (struct variable_values){l->rows[i], NULL, 1};
     events_init(&l->events, &s->watches.conditions, &instant_actions, l);
-    for (size_t i = 0; i < m->observable_count; i++)
-        if (observable_needs_trajectory(&m->observable[i]))
-            l->observed[i] = mem_alloc(m->observable[i].length * capacity, sizeof(double));
+    for (size_t i = 0; i < m->observable_count; i++) {
+        const struct observable *o = &m->observable[i];
+        const bool is_at_peak = observable_timing(m, o)->trigger.kind == TRIGGER_PEAK;
+        if (observable_needs_trajectory(o))
+            l->observed[i] =
+                mem_alloc((is_at_peak ? PEAK_ROWS : o->length) * capacity, sizeof(double));
+    }
+    peak_records_create(l);
     return l;
 }
 
@@ -43,6 +48,7 @@ void level_destroy(struct level *l)
     for (size_t i = 0; i < l->scheme->sde.model->observable_count; i++)
         mem_free(l->observed[i]);
     events_fini(&l->events);
+    peak_records_destroy(l);
     void *const arrays[] = {l->rows,
                             l->results,
                             (void *)l->observed,
@@ -135,6 +141,7 @@ void level_begin(struct level *l, size_t paths)
     l->is_rough = false;
     l->latest_end = l->mesh->scan.from;
     level_load_fixed(l, &l->scheme->events.inputs);
+    peak_records_begin(l, paths);
     for (size_t i = 0; i < m->observable_count; i++) {
         const double absent = m->observable[i].kind == OBSERVE_COUNT ? 0 : NAN;
         for (size_t k = 0; l->observed[i] != NULL && k < m->observable[i].length; k++)
@@ -253,6 +260,15 @@ void level_step(struct level *l, double time)
     level_end_step(l, time);
 }
 
+static void follow_peaks(struct level *l, double step_begin)
+{
+    path_row time;
+    FOR_PATHS (k, *l->block.live)
+        time[k] = level_find_begin(l, k, step_begin) + level_find_step(l, k);
+    peak_records_follow(l, *l->block.live, time, false);
+    records_end_complete(l, *l->block.live, time);
+}
+
 void level_end_step(struct level *l, double time)
 {
     const struct scheme *s = l->scheme;
@@ -272,6 +288,8 @@ void level_end_step(struct level *l, double time)
     l->kernel->copy(l->rows, l->rows + s->row.end_state, s->sde.size + moving, ALL_PATHS);
     if (s->sde.has_walls && l->outcome == PATHS_DONE)
         l->interrupted |= instant_reflect(l, time);
+    if (l->peak_count > 0 && l->outcome == PATHS_DONE)
+        follow_peaks(l, time);
 }
 
 double level_step_ns(const struct scheme *s)

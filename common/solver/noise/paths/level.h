@@ -9,6 +9,7 @@
  *
  *   level.c       the rows, the inputs of the codes, and a step
  *   records.c     the observables of each path
+ *   peak_records.c  those with peak(x, drop)
  *   instant.c     the conditions and events at one time
  *   bridges.c     the crossings of thresholds within a step */
 
@@ -64,6 +65,8 @@ struct level {
     double loaded_step; /* that of the inputs in the rows */
     double **observed;  /* [observable_count][length][capacity] */
     size_t capacity;    /* paths */
+    struct peak_record *peak;
+    size_t peak_count;
 
     enum path_outcome outcome;
     path_set interrupted; /* the lanes with a crossing in the last step */
@@ -157,9 +160,38 @@ void records_pass_mark(struct level *l, const struct mark *mark);
 /* Performs a mark on one lane, if it records a value. */
 void records_take_value(struct level *l, const struct mark *mark, uint64_t lane);
 
+/* Records the state that is the node of an observable, as one of its elements. */
+void records_take_states(struct level *l, size_t observable, size_t element, path_set lanes);
+
+/* Ends the paths that have found all their observables. */
+void records_end_complete(struct level *l, path_set lanes, const double *time);
+
 /* These use the current states, and a time for each lane. */
 void records_note_watch(struct level *l, const struct watch *w, path_set lanes, const double *time);
 void records_end_paths(struct level *l, path_set lanes, const double *time);
+
+/* ---- peak_records.c ---- */
+
+/* The elements in `observed` of a value at a peak. Only the first is its result. */
+enum peak_row {
+    PEAK_ROW_TOP = 1,
+    PEAK_ROW_BEFORE_TOP,
+    PEAK_ROW_PREVIOUS,
+    PEAK_ROW_PRESENT,
+    PEAK_ROWS,
+};
+
+void peak_records_create(struct level *l);
+void peak_records_destroy(struct level *l);
+void peak_records_begin(struct level *l, size_t paths);
+
+/* Returns the factor by which the steps are too long for the peaks that the lanes have had in so
+ * many steps in all. Peaks count since the beginning, or since those of a lane were forgotten. */
+double peak_records_find_excess(const struct level *l, path_set lanes, double steps);
+void peak_records_forget(struct level *l, uint64_t lane);
+
+/* Notes the current states of the lanes, with a time for each. */
+void peak_records_follow(struct level *l, path_set lanes, const double *time, bool follows_reset);
 
 /* ---- instant.c ---- */
 

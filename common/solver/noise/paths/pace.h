@@ -16,6 +16,7 @@ enum path_outcome {
     PATHS_ENDLESS_EVENT,
     PATHS_BEYOND_WALL,
     PATHS_INVALID_RATE,
+    PATHS_INVALID_DROP,
     PATHS_TOO_MANY_EVENTS,
     PATHS_TOO_MANY_STEPS,
     PATHS_DIVERGED, /* at this step size, a path overflows, has too many events in one step,

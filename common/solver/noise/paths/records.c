@@ -21,11 +21,10 @@ static double apply_bounds(const struct level *l, size_t state, uint64_t lane, d
     return x < lower ? lower : x > upper ? upper : x;
 }
 
-/* The node of such an observable is a state. */
-static void record_values(struct level *l, size_t i, size_t element, path_set lanes)
+void records_take_states(struct level *l, size_t observable, size_t element, path_set lanes)
 {
-    const size_t state = l->scheme->sde.graph->node[find_observable(l, i)->node].index;
-    double *record = l->observed[i] + element * l->capacity;
+    const size_t state = l->scheme->sde.graph->node[find_observable(l, observable)->node].index;
+    double *record = l->observed[observable] + element * l->capacity;
     FOR_PATHS (k, lanes)
         record[l->block.path[k]] = apply_bounds(l, state, k, l->rows[state][k]);
 }
@@ -35,10 +34,10 @@ static void record_mark(struct level *l, const struct mark *mark, path_set lanes
 {
     const bool is_series = find_observable(l, mark->observable)->kind == OBSERVE_SERIES;
     const size_t count = l->scheme->sde.model->observable_count;
-    record_values(l, mark->observable, mark->element, lanes);
+    records_take_states(l, mark->observable, mark->element, lanes);
     for (size_t i = mark->observable + 1; is_series && i < count; i++)
         if (find_observable(l, i)->kind == OBSERVE_SERIES)
-            record_values(l, i, mark->element, lanes);
+            records_take_states(l, i, mark->element, lanes);
 }
 
 /* Records a time, and the values at that time. */
@@ -47,7 +46,7 @@ static void record_time(struct level *l, size_t i, uint64_t lane, double time)
     const struct watches *w = &l->scheme->watches;
     *find_record(l, i, lane) = time;
     for (size_t j = w->first_value[i]; j != NO_INDEX; j = w->next_observable[j])
-        record_values(l, j, 0, path_bit(lane));
+        records_take_states(l, j, 0, path_bit(lane));
 }
 
 /* A twin takes the origin of its run, so that their moments can be compared. */
@@ -147,6 +146,11 @@ void records_note_watch(struct level *l, const struct watch *w, path_set lanes, 
                 record_time(l, i, k, time[k]);
         }
     }
+    records_end_complete(l, lanes, time);
+}
+
+void records_end_complete(struct level *l, path_set lanes, const double *time)
+{
     FOR_PATHS (k, l->scheme->needs_whole_paths ? 0 : lanes)
         if (has_all_passages(l, k))
             records_end_paths(l, path_bit(k), time);

@@ -189,7 +189,8 @@ double survey_judge(const struct survey *s, const struct level *fine)
         roughness = fmax(roughness, find_roughness(s, &s->rate[i]));
     if (roughness > ROUGHNESS_MAX)
         return roughness < 1 ? M_SQRT2 : roughness < 1.9 ? 2 : 4;
-    double resets = 0;
+    /* Frequent peaks shorten the steps as frequent resets do. */
+    double resets = RESETS_MAX * peak_records_find_excess(fine, ALL_PATHS, s->steps);
     for (size_t i = 0; i < s->scheme->sde.size; i++)
         resets = fmax(resets, fine->reset_count[i] / s->steps);
     if (resets > RESETS_MAX)

@@ -5,7 +5,7 @@
 #include "common/solver/noise/paths/level.h"
 
 /* Tests whether the fine steps resolve the paths. Without that, two step sizes can agree and both
- * be wrong. There are seven ways in which this happens:
+ * be wrong. There are eight ways in which this happens:
  *
  *   - Long steps average out a periodic force. The *roughness* of a rate is its mean square change
  *     within a step, relative to its variance. It is 2 if successive rates are unrelated.
@@ -13,13 +13,14 @@
  *     tangents at the two ends of the step meet beyond the threshold.
  *   - A state is reset in most steps. Between two resets in one step, both sizes take the same
  *     Euler step.
+ *   - The peaks of an output are only a few steps apart.
  *   - A step meets one of the hazards of hazards.h, or passes over a pulse (narrow_pulses.h).
  *   - The distribution of a state within one step of its edge (sde.h) converges too slowly, if the
  *     state returns from there. No threshold or singularity may lie in this *boundary layer*.
  *   - A path comes within one step of a target that is smaller than a step (small_targets.h).
  *   - Steps of any size jump over a pole of the drift, such as that of 1/r, which no path can pass.
  *
- * The first four are tested on the first block of paths, and the others on all. */
+ * The first five are tested on the first block of paths, and the others on all. */
 
 struct survey;
 

@@ -8,6 +8,12 @@
 #include "common/solver/noise/scheme/walls.h"
 #include <assert.h>
 
+/* Brownian motion exceeds the largest of its samples by this many standard deviations of a step on
+ * average. It is -zeta(1/2) / sqrt(2 pi). */
+static constexpr double MISSED_EXTREMUM = 0.5825971579390107;
+/* That correction keeps this share of a drop, because it holds only for steps that resolve it. */
+static constexpr double LEAST_DROP = 0.25;
+
 static bool is_extremum(const struct observable *o)
 {
     return o->kind == OBSERVE_MAX || o->kind == OBSERVE_MIN;
@@ -59,6 +65,37 @@ static void convert_to_ito(struct sde *e)
     }
 }
 
+/* Returns the variance that the noise adds to a node in unit time. */
+static node_id find_intensity(struct sde *e, node_id node)
+{
+    struct expr_graph *g = e->graph;
+    const struct model_noise *noise = e->model->noise;
+    node_id intensity = NUMBER(0);
+    for (size_t k = 0; k < noise->term_count; k = noise_find_column_end(noise, k)) {
+        node_id slope;
+        noise_differentiate(e->model, k, &node, 1, &slope);
+        intensity = ADD(intensity, MUL(slope, slope));
+    }
+    return intensity;
+}
+
+/* A peak is measured only at the ends of steps, which miss the extrema between them. Its drop is
+ * lowered by the mean of what they miss at a top and at a bottom (Siegmund 1979). */
+static void prepare_peaks(struct sde *e)
+{
+    struct expr_graph *g = e->graph;
+    for (size_t i = 0; i < e->model->observable_count; i++) {
+        struct observable *o = &e->model->observable[i];
+        if (o->trigger.kind != TRIGGER_PEAK)
+            continue;
+        sde_evaluate(e, &o->trigger.node, 1, e->bounded, e->time, &o->trigger.node);
+        const node_id variance = MUL(find_intensity(e, o->trigger.node), e->step);
+        const node_id missed = SCALE(2 * MISSED_EXTREMUM, node_call(g, NODE_SQRT, variance));
+        o->drop = node_apply(g, NODE_MAX, SUB(o->drop, missed), SCALE(LEAST_DROP, o->drop));
+        e->is_rough = true;
+    }
+}
+
 void sde_init(struct sde *e, const struct model *m, bool has_steps)
 {
     *e = (struct sde){.model = model_copy(m)};
@@ -92,6 +129,7 @@ void sde_init(struct sde *e, const struct model *m, bool has_steps)
     sde_evaluate(e, e->peak.node, e->peak.count, e->bounded, e->time, e->peak.node);
     for (size_t k = 0; k < terms; k++)
         term[k].factor = e->factor[k];
+    prepare_peaks(e);
 }
 
 void sde_fini(struct sde *e)

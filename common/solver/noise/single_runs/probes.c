@@ -230,6 +230,7 @@ void probes_reset(struct probes *p, uint64_t lane)
             p->sum[i][j] = 0;
     for (size_t c = 0; c < b->scheme->watches.moving_count; c++)
         b->side[LEVEL_FINE].points.crossings[c].recent[lane] = 0;
+    peak_records_forget(b->side[LEVEL_FINE].level, lane);
     for (size_t j = lane; j < p->tested_count * b->width; j += b->width)
         p->least[j] = p->greatest[j] = b->side[LEVEL_FINE].rows[j];
     for (size_t side = 0; side < b->side_count; side++)
@@ -430,8 +431,8 @@ static double judge_crossings(const struct probes *p, uint64_t lane)
 {
     const struct run_block *b = p->block;
     const struct watches *w = &b->scheme->watches;
-    const double allowed = CROSSINGS_LIMIT * (double)(b->taken - p->reset_at[lane]);
-    double excess = 0;
+    const double steps = (double)(b->taken - p->reset_at[lane]), allowed = CROSSINGS_LIMIT * steps;
+    double excess = peak_records_find_excess(b->side[LEVEL_FINE].level, path_bit(lane), steps);
     for (size_t i = 0; i < w->count; i++) {
         const struct condition *c = &w->conditions.condition[i];
         for (size_t k = c->first_clause; k < c->end_clause; k++) {

@@ -157,7 +157,8 @@ static double find_observable_reach(const struct path_group *group, const struct
     if (o->node != NODE_NONE)
         return find_signal_reach(group, o->node);
     if (o->kind == OBSERVE_COUNT)
-        return group->reach.count[o->trigger.event];
+        return o->trigger.kind == TRIGGER_PEAK ? group->reach.has_random_times
+                                               : group->reach.count[o->trigger.event];
     return group->reach.has_random_times ? group->mesh->scan.to - group->mesh->scan.from : 0;
 }
 

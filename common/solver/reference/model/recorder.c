@@ -1,6 +1,8 @@
 /* See recorder.h: windows, and the storage of results. */
 #include "common/solver/reference/model/recorder.h"
 
+#include "common/solver/observers/section_digest.h"
+
 static const struct recorder_kind *choose_kind(const struct observable *o)
 {
     switch (o->kind) {
@@ -23,6 +25,8 @@ static const struct recorder_kind *choose_kind(const struct observable *o)
     case OBSERVE_SECTION:
         if (o->trigger.kind == TRIGGER_PERIODIC)
             return &strobe_recorder;
+        if (o->trigger.kind == TRIGGER_PEAK)
+            return &peak_recorder;
         return o->trigger.kind == TRIGGER_EVENT ? &event_recorder : &crossing_recorder;
     default:
         return NULL;
@@ -53,7 +57,11 @@ void recorder_init(struct recorder *r, struct events *events, size_t observable)
         .time = compile_node(m, o->trigger.kind == TRIGGER_PERIODIC ? o->trigger.node : o->time),
         .from = compile_node(m, o->from),
         .to = compile_node(m, o->to),
+        .drop = compile_node(m, o->drop),
+        .distance = compile_node(m, o->distance),
         .error = mem_alloc(m->state_count + 1, sizeof *r->error)};
+    if (o->kind == OBSERVE_SECTION && o->depth > 0)
+        r->ring = mem_alloc(2 * o->depth, sizeof *r->ring);
 }
 
 void recorder_fini(struct recorder *r)
@@ -62,22 +70,41 @@ void recorder_fini(struct recorder *r)
     evaluator_destroy(r->time);
     evaluator_destroy(r->from);
     evaluator_destroy(r->to);
+    evaluator_destroy(r->drop);
+    evaluator_destroy(r->distance);
+    mem_free(r->ring);
     mem_free(r->error);
 }
 
 /* ---- results ---- */
 
-static struct observed find_entries(const struct recorder *r)
+static struct observed find_result(const struct recorder *r)
 {
     const struct observed all = r->flow->points->observed[r->index];
     const size_t first = r->flow->point * r->timing->length;
     return (struct observed){all.value + first, all.error + first};
 }
 
+static struct observed find_entries(const struct recorder *r)
+{
+    return r->ring != NULL ? (struct observed){r->ring, r->ring + r->timing->depth}
+                           : find_result(r);
+}
+
+static void store_digest(struct recorder *r)
+{
+    const struct measurement distance =
+        r->distance != NULL ? recorder_evaluate_constant(r, r->distance) : (struct measurement){0};
+    const struct uncertain x = section_digest_compute(
+        r->timing, find_entries(r), (struct uncertain){distance.value, distance.error});
+    *find_result(r).value = x.value;
+    *find_result(r).error = x.error;
+}
+
 static void clear_entries(const struct recorder *r, size_t first, double error)
 {
     const struct observed entries = find_entries(r);
-    for (size_t k = first; k < r->timing->length; k++) {
+    for (size_t k = first; k < section_digest_count_entries(r->timing); k++) {
         entries.value[k] = NAN;
         entries.error[k] = error;
     }
@@ -131,7 +158,7 @@ struct measurement recorder_read(struct recorder *r, double time_error)
 void recorder_append(struct recorder *r, struct measurement x)
 {
     const struct observed entries = find_entries(r);
-    const size_t k = r->now.count++ % r->timing->length;
+    const size_t k = r->now.count++ % section_digest_count_entries(r->timing);
     entries.value[k] = x.value;
     entries.error[k] = r->flow->is_undecided ? INFINITY : x.error;
 }
@@ -140,7 +167,7 @@ void recorder_append(struct recorder *r, struct measurement x)
 void recorder_finish(struct recorder *r)
 {
     const struct observed entries = find_entries(r);
-    const size_t length = r->timing->length, oldest = r->now.count % length;
+    const size_t length = section_digest_count_entries(r->timing), oldest = r->now.count % length;
     const bool is_undecided = r->now.is_undecided || r->flow->is_undecided;
     point_table_causes(r->flow->points, r->flow->point)[r->index] = CAUSE_REFERENCE;
     r->now.phase = RECORDING_DONE;
@@ -152,12 +179,16 @@ void recorder_finish(struct recorder *r)
     reverse_entries(entries, 0, length);
     for (size_t k = 0; is_undecided && k < length; k++)
         entries.error[k] = INFINITY;
+    if (r->ring != NULL)
+        store_digest(r);
 }
 
 void recorder_abandon(struct recorder *r)
 {
     if (r->now.phase != RECORDING_DONE)
         clear_entries(r, r->timing->kind == OBSERVE_SERIES ? r->now.count : 0, NAN);
+    if (r->now.phase != RECORDING_DONE && r->ring != NULL)
+        *find_result(r).value = *find_result(r).error = NAN;
     r->now.phase = RECORDING_DONE;
 }
 

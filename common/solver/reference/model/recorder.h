@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_REFERENCE_MODEL_RECORDER_H
 
 #include "common/solver/observers/crossing_list.h"
+#include "common/solver/observers/zigzag.h"
 #include "common/solver/reference/model/triggers.h"
 
 /* A recorder computes one observable. Steps end at all output times, crossings and extrema, so it
@@ -38,6 +39,11 @@ struct recording {
     double side, changed_at;
     struct proximity arrival;
     struct crossing_list crossings; /* of a frequency */
+
+    /* peak_recorder.c */
+    struct zigzag zigzag;
+    struct measurement peak_window[2], drop;
+    struct measurement top; /* the observable's node there */
 };
 
 struct recorder {
@@ -49,7 +55,9 @@ struct recorder {
     const struct observable *timing;
     struct signed_guard guard;                   /* of `timing` */
     struct evaluator *signal, *time, *from, *to; /* NULL where there is no such node */
-    double *error;                               /* [state_count] scratch */
+    struct evaluator *drop, *distance;           /* the same */
+    double *ring;  /* [2][depth] the entries behind the digest of a section; otherwise NULL */
+    double *error; /* [state_count] scratch */
     struct recording now;
 };
 
@@ -63,7 +71,7 @@ struct recorder_kind {
 };
 
 extern const struct recorder_kind value_recorder, series_recorder, strobe_recorder, end_recorder,
-    extremum_recorder, mean_recorder, crossing_recorder, event_recorder;
+    extremum_recorder, mean_recorder, crossing_recorder, event_recorder, peak_recorder;
 
 void recorder_init(struct recorder *r, struct events *events, size_t observable);
 void recorder_fini(struct recorder *r);

@@ -22,7 +22,8 @@ static bool suits_system(const struct system_work *w)
         if (!(w->floor[i] > 0) || m->state[i].is_auxiliary)
             return false;
     for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
-        if (o->trigger.kind == TRIGGER_POSITIVE || o->trigger.kind == TRIGGER_ZERO)
+        if (o->trigger.kind == TRIGGER_POSITIVE || o->trigger.kind == TRIGGER_ZERO ||
+            o->trigger.kind == TRIGGER_PEAK)
             return false;
     return w->program.surface_count == 0 && w->tangent_count == w->error_tangents;
 }

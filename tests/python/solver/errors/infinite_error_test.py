@@ -90,7 +90,7 @@ class Outputs(Case):
         grazed = system("x'' = -sin(x)", {"x": -1, "x'": 0}, 5, "first(x > 1)")
         self.assert_cause("grazes the threshold in an output", grazed)
         events = {"hit": {"when": "x > 0.5", "stop": True}}
-        self.assert_cause("repeats", system("x'' = -x", SWING, 3, "first(x > 0.5)", events=events))
+        self.assert_cause("repeats", system("x'' = -x", SWING, 3, "first(x = 0.5)", events=events))
 
     def test_equal_extrema(self):
         doses = {"dose": {"every": 1, "set": {"x": 1}}}
