@@ -711,6 +711,7 @@ static void open_raster(const struct part *p, size_t k)
     size_t across = is_map ? (size_t)(area.w * canvas_sharpness(plot->canvas)) : 1;
     size_t up = is_map ? (size_t)(area.h * canvas_sharpness(plot->canvas)) : 1;
     raster_init(&panel->raster, q, a, transposed ? up : across, transposed ? across : up);
+    panel->raster.has_labels = panel->criterion.has_labels;
     panel->raster.is_scattered = plot->layout.table.count == 2;
 }
 

@@ -2,6 +2,7 @@
 #include "client/plot/chart.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 static const struct rgb PAPER = {0xff, 0xff, 0xff};
@@ -82,10 +83,15 @@ static void draw_bar_colours(const struct frame *f, const struct chart *c, doubl
                  FRAME_INK);
 }
 
+static bool has_only_legend(const struct shade *s)
+{
+    return s->criterion.kind == CRITERION_FLAG || s->label_count > 0;
+}
+
 static bool has_bar(const struct chart *c)
 {
     const uint64_t *points = c->raster->points;
-    return c->shade->criterion.kind != CRITERION_FLAG &&
+    return !has_only_legend(c->shade) &&
            points[RASTER_VALUE] + points[RASTER_UNRELIABLE] > 0;
 }
 
@@ -141,6 +147,11 @@ static struct legend make_legend(const struct chart *c)
 {
     const struct raster *r = c->raster;
     struct legend l = {0};
+    for (size_t k = 0; k < c->shade->label_count; k++) {
+        char text[sizeof l.entries->text];
+        snprintf(text, sizeof text, "%.180s = %.15g", c->field, c->shade->label[k].value);
+        legend_add(&l, LEGEND_COLOUR, c->shade->label[k].colour, text);
+    }
     if (c->shade->criterion.kind != CRITERION_NONE)
         legend_add(&l, LEGEND_COLOUR, COLOUR_STABLE, "stable");
     if (c->shade->criterion.kind == CRITERION_TRACE) {
@@ -179,7 +190,7 @@ struct frame_rect chart_area(const struct frame_page *page, const struct axis *y
 /* Returns the right margin that the colour bar and its labels need, in units. */
 static double measure_right(const struct frame *f, const struct chart *c)
 {
-    double usual = default_right(&f->page, c->shade->criterion.kind != CRITERION_FLAG);
+    double usual = default_right(&f->page, !has_only_legend(c->shade));
     if (!has_bar(c))
         return usual;
     double needed = (find_bar_right(f, c) - f->area.x - f->area.w) / f->u + EDGE;

@@ -135,6 +135,19 @@ struct rgb colour_of_flag(double x)
                         blend(dark.b, light.b, x)};
 }
 
+static struct rgb unpack_colour(uint32_t c)
+{
+    return (struct rgb){(uint8_t)(c >> 16), (uint8_t)(c >> 8), (uint8_t)c};
+}
+
+struct rgb colour_of_label(unsigned number)
+{
+    static const uint32_t LABELS[COLOUR_LABELS] = {0x332288, 0xe69f00, 0x56b4e9, 0x009e73,
+                                                   0xf0e442, 0xd55e00, 0x882255, 0x0072b2,
+                                                   0xcc79a7, 0x999933, 0x000000, 0xccddaa};
+    return unpack_colour(LABELS[number % COLOUR_LABELS]);
+}
+
 struct rgb colour_at(enum colour_map map, double x)
 {
     if (isnan(x))
@@ -146,8 +159,7 @@ struct rgb colour_at(enum colour_map map, double x)
         return diverging((x < 0.5 ? PALE : 1) * (2 * x - 1));
     if (map == COLOUR_STABILITY)
         return stability(x);
-    uint32_t c = (map == COLOUR_CIVIDIS ? CIVIDIS : VIRIDIS)[(int)(x * (COLOURS - 1) + 0.5)];
-    return (struct rgb){(uint8_t)(c >> 16), (uint8_t)(c >> 8), (uint8_t)c};
+    return unpack_colour((map == COLOUR_CIVIDIS ? CIVIDIS : VIRIDIS)[(int)(x * (COLOURS - 1) + 0.5)]);
 }
 
 int colour_parse_map(const char *name, enum colour_map *out, struct err *err)

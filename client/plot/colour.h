@@ -46,6 +46,12 @@ struct rgb colour_of_unstable(bool is_negative);
  */
 struct rgb colour_of_flag(double x);
 
+enum { COLOUR_LABELS = 12 };
+
+/* One of so many unrelated colours, for whole numbers that only name things. They come from the
+ * palettes of Okabe and Ito and of Paul Tol. */
+struct rgb colour_of_label(unsigned number);
+
 /* "viridis", "cividis", "blues-reds", "stability", "chaos". ERR_USAGE with a hint otherwise. */
 [[nodiscard]] int colour_parse_map(const char *name, enum colour_map *out, struct err *err);
 const char *colour_map_name(enum colour_map map);

@@ -22,6 +22,7 @@ struct criterion {
      * need not be a period: |trace| = 2 is then only a contour line. */
     bool decisive;
     bool is_centred; /* a Lyapunov exponent, whose sign matters; its kind is CRITERION_NONE */
+    bool has_labels; /* it calls repeats, or argmin or argmax over an index; of the same kind */
 };
 
 /* Returns the criterion that an output's expression represents. */

@@ -14,7 +14,7 @@ enum legend_mark {
     LEGEND_UNRELIABLE /* the entry's colour, stippled */
 };
 
-#define LEGEND_ENTRIES_MAX 15 /* twelve lines and three counts */
+#define LEGEND_ENTRIES_MAX 17 /* twelve lines or labels, a boundary and four counts */
 
 struct legend {
     struct legend_entry {

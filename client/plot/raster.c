@@ -82,6 +82,20 @@ static void begin_row(struct raster *r)
         memset(r->row_covered[c], 0, r->height * sizeof **r->row_covered);
 }
 
+static float find_valued_area(float *const covered[RASTER_CLASSES], size_t at)
+{
+    return covered[RASTER_VALUE][at] + covered[RASTER_UNRELIABLE][at];
+}
+
+/* Adds a part of a pixel to its sum. Of labels, one that outweighs all before it is kept instead. */
+static void add_part(const struct raster *r, double *sum, double value, double part, float area)
+{
+    if (!r->has_labels)
+        *sum += part * value;
+    else if (part > (double)area)
+        *sum = value;
+}
+
 static void spread_value(struct raster *r, size_t j, double value, enum raster_class class)
 {
     double low = r->a->low[j], high = r->a->high[j];
@@ -90,7 +104,8 @@ static void spread_value(struct raster *r, size_t j, double value, enum raster_c
     pixels(low, high, r->height, &first, &last);
     for (size_t p = first; p <= last; p++) {
         double part = share(low, high, r->height, p);
-        r->row_sum[p] += part * counted;
+        if (class == RASTER_VALUE || class == RASTER_UNRELIABLE)
+            add_part(r, &r->row_sum[p], counted, part, find_valued_area(r->row_covered, p));
         r->row_covered[class][p] += (float)part;
     }
 }
@@ -104,7 +119,9 @@ static void add_row(struct raster *r, size_t i)
         double part = share(low, high, r->width, x);
         double *sum = r->sum + x * r->height;
         for (size_t y = 0; y < r->height; y++)
-            sum[y] += part * r->row_sum[y];
+            add_part(r, &sum[y], r->row_sum[y],
+                     r->has_labels ? part * (double)find_valued_area(r->row_covered, y) : part,
+                     find_valued_area(r->covered, x * r->height + y));
         for (int c = 0; c < RASTER_CLASSES; c++) {
             float *covered = r->covered[c] + x * r->height;
             for (size_t y = 0; y < r->height; y++)
@@ -163,8 +180,8 @@ enum raster_class raster_pixel(const struct raster *r, size_t column, size_t row
     for (enum raster_class c = RASTER_UNRELIABLE; c < RASTER_CLASSES; c++)
         if (r->covered[c][at] > r->covered[most][at])
             most = c;
-    double area = (double)(r->covered[RASTER_VALUE][at] + r->covered[RASTER_UNRELIABLE][at]);
+    double area = (double)find_valued_area(r->covered, at);
     bool has_value = most == RASTER_VALUE || most == RASTER_UNRELIABLE;
-    *value = has_value && area > 0 ? r->sum[at] / area : (double)NAN;
+    *value = has_value && area > 0 ? r->sum[at] / (r->has_labels ? 1 : area) : (double)NAN;
     return has_value && area <= 0 ? RASTER_NOT_DONE : most;
 }

@@ -21,6 +21,7 @@ struct raster {
     size_t width, height;
     bool is_scattered; /* value i is a dot at value i of both axes, and hides earlier dots */
     bool lacks_errors; /* see shade_name_unreliable */
+    bool has_labels;   /* a pixel takes one of its values, because their mean would name nothing */
     double *sum;                    /* [column * height + row], row 0 at the bottom */
     float *covered[RASTER_CLASSES]; /* area of each class, of 1 a pixel */
     size_t next_q, next_a;          /* of the values to come */

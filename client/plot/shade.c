@@ -4,6 +4,7 @@
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define MANY_DECADES 1e3  /* largest over median: beyond it a linear scale shows little */
 #define BOTH_SIGNS   0.04 /* the smaller side over the larger one */
@@ -107,12 +108,53 @@ static enum colour_map choose_map(const struct shade *s, const struct shade_wish
     return smaller > enough ? COLOUR_BLUES_REDS : COLOUR_VIRIDIS;
 }
 
+/* Returns the number of distinct values, or 0 unless they are few whole numbers. */
+static size_t list_labels(const double *values, size_t n, struct shade_label label[COLOUR_LABELS])
+{
+    size_t count = 0;
+    for (const double *x = values; x < values + n; x++) {
+        size_t at = 0;
+        while (at < count && label[at].value < *x)
+            at++;
+        if (!isfinite(*x) || (at < count && label[at].value == *x))
+            continue;
+        if (*x != floor(*x) || count == COLOUR_LABELS)
+            return 0;
+        memmove(label + at + 1, label + at, (count++ - at) * sizeof *label);
+        label[at] = (struct shade_label){.value = *x + 0.0};
+    }
+    return count;
+}
+
+static bool has_own_colour(double label)
+{
+    return label >= 0 && label < COLOUR_LABELS;
+}
+
+/* A small number has the same colour in every figure. The others take the colours that are left. */
+static void colour_labels(struct shade *s)
+{
+    bool is_taken[COLOUR_LABELS] = {};
+    for (size_t k = 0; k < s->label_count; k++)
+        if (has_own_colour(s->label[k].value))
+            is_taken[(size_t)s->label[k].value] = true;
+    unsigned spare = COLOUR_LABELS;
+    for (struct shade_label *l = s->label; l < s->label + s->label_count; l++) {
+        while (!has_own_colour(l->value) && is_taken[--spare])
+            continue;
+        l->colour = colour_of_label(has_own_colour(l->value) ? (unsigned)l->value : spare);
+    }
+}
+
 void shade_choose(double *values, size_t n, const struct shade_wish *wish, struct shade *out)
 {
+    *out = (struct shade){.criterion = find_criterion(wish)};
+    if (wish->criterion.has_labels && !wish->has_map && !wish->has_range && !wish->has_scale)
+        out->label_count = list_labels(values, n, out->label);
+    colour_labels(out);
     struct look l = look_at(values, n);
-    *out = (struct shade){.low = wish->has_range ? wish->low : l.low,
-                          .high = wish->has_range ? wish->high : l.high,
-                          .criterion = find_criterion(wish)};
+    out->low = wish->has_range ? wish->low : l.low;
+    out->high = wish->has_range ? wish->high : l.high;
     bool is_flag = out->criterion.kind == CRITERION_FLAG;
     if (is_flag) {
         out->low = -1;
@@ -149,6 +191,11 @@ void shade_fill(struct shade *shade)
 
 struct rgb shade_at(const struct shade *shade, double value)
 {
+    for (size_t k = 0; k < shade->label_count; k++)
+        if (shade->label[k].value == value)
+            return shade->label[k].colour;
+    if (shade->label_count > 0 && has_own_colour(value)) /* it was not among the values */
+        return colour_of_label((unsigned)value);
     if (criterion_is_stable(&shade->criterion, value))
         return COLOUR_STABLE;
     double at = scale_at(&shade->scale, value);

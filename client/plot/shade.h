@@ -9,7 +9,8 @@
 /* Which colour a value of a field has. Chosen from the values: a diverging map with 0 in its middle
  * when both signs matter, a logarithmic or symmetric logarithmic scale when most values would
  * otherwise look alike. An output that decides stability is light where the solution is stable and
- * dark elsewhere, unless another map is requested. Pure. */
+ * dark elsewhere, unless another map is requested. A few whole numbers that label attractors get
+ * unrelated colours, unless any map, range or scale is requested. Pure. */
 #define SHADE_COLOURS 256
 
 struct shade {
@@ -18,6 +19,12 @@ struct shade {
     struct scale scale;                /* the map's own ends */
     double low, high;                  /* the part of it that is in use: what a colour bar shows */
     struct criterion criterion;        /* CRITERION_NONE unless the map is COLOUR_STABILITY */
+    /* If there are labels, they replace the colours of the scale, and a legend replaces its bar. */
+    struct shade_label {
+        double value;
+        struct rgb colour;
+    } label[COLOUR_LABELS]; /* in ascending order */
+    size_t label_count;
 };
 
 struct shade_wish {

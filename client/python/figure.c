@@ -34,10 +34,13 @@ static PyObject *build_shade(const struct shade *s)
     PyObject *colours = PyList_New(0);
     for (size_t i = 0; colours && i < SHADE_COLOURS; i++)
         append_item(&colours, build_colour(s->colours[i]));
-    return Py_BuildValue("sNsd(dd)(dd)zd", colour_map_name(s->map), colours, SCALES[s->scale.kind],
+    PyObject *labels = PyList_New(0);
+    for (const struct shade_label *l = s->label; labels && l < s->label + s->label_count; l++)
+        append_item(&labels, Py_BuildValue("dN", l->value, build_colour(l->colour)));
+    return Py_BuildValue("sNsd(dd)(dd)zdN", colour_map_name(s->map), colours, SCALES[s->scale.kind],
                          s->scale.linear, s->low, s->high, scale_at(&s->scale, s->low),
                          scale_at(&s->scale, s->high), CRITERIA[s->criterion.kind],
-                         s->criterion.level);
+                         s->criterion.level, labels);
 }
 
 /* Both arguments may be None. Returns false after raising an exception. */
@@ -69,6 +72,14 @@ static PyObject *choose_shade(PyObject *Py_UNUSED(module), PyObject *args)
     double *values AUTO_FREE = copy_doubles(bytes, &count);
     shade_choose(values, count, &wish, &shade);
     return build_shade(&shade);
+}
+
+static PyObject *has_labels(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    const char *expression;
+    if (!PyArg_ParseTuple(args, "s", &expression))
+        return NULL;
+    return PyBool_FromLong(criterion_of(expression, false).has_labels);
 }
 
 static PyObject *choose_curve_scale(PyObject *Py_UNUSED(module), PyObject *args)
@@ -311,6 +322,7 @@ static PyObject *get_figure_limits(PyObject *Py_UNUSED(module), PyObject *Py_UNU
 /* _core.pyi documents them. */
 PyMethodDef figure_methods[] = {
     {"choose_shade", choose_shade, METH_VARARGS, NULL},
+    {"has_labels", has_labels, METH_VARARGS, NULL},
     {"choose_curve_scale", choose_curve_scale, METH_VARARGS, NULL},
     {"choose_figure", choose_figure, METH_VARARGS, NULL},
     {"get_figure_limits", get_figure_limits, METH_NOARGS, NULL},

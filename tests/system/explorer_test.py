@@ -274,6 +274,15 @@ class Truth(Screen):
 
     name = "chromium"
 
+    def test_labels_have_a_legend(self):
+        self.explore(DECAY | {"index": {"j": 3}, "output": {"n": "argmin(abs(x(1) - j/2), j)"}})
+        self.solved()
+        self.record_texts()
+        self.click("home")
+        self.solved()
+        texts = {text["text"] for text in self.browser.run("return texts")}
+        self.assertLessEqual({"n = 1", "n = 2"}, texts)
+
     def test_the_colour_bar_follows_the_view(self):
         self.explore(DECAY | {"output": {"F": "1 - x(1)"}}, mark="#q=0:0.01")
         np.testing.assert_allclose(self.solved()["bar"], (0.99, 1), atol=1e-4)

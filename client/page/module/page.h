@@ -22,6 +22,8 @@
 
 /* In place of the kind of a criterion, for an output whose colours are centred on zero. */
 #define PAGE_CENTRED (-1)
+/* The same for an output whose values may be labels. */
+#define PAGE_LABELS (-2)
 
 /* What a point has instead of an ordinary value. script/marks.js has the same numbers. */
 enum page_mark {

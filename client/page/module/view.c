@@ -89,10 +89,9 @@ EXPORT const char *page_choose_shade(struct page *p, double *values, size_t coun
         .map = map >= 0 ? (enum colour_map)map : COLOUR_VIRIDIS,
         .has_scale = scale >= 0,
         .scale = scale >= 0 ? (enum scale_kind)scale : SCALE_LINEAR,
-        .criterion = {(enum criterion_kind)criterion, level, criterion != CRITERION_NONE, false},
+        .criterion = {.kind = (enum criterion_kind)(criterion > 0 ? criterion : CRITERION_NONE),
+ .level = level, .decisive = criterion > 0, .is_centred = criterion == PAGE_CENTRED, .has_labels = criterion == PAGE_LABELS},
     };
-    if (criterion == PAGE_CENTRED)
-        wish.criterion = (struct criterion){.is_centred = true};
     shade_choose(values, count, &wish, &p->shade);
     struct json_out *o = json_object();
     json_put_integer(o, "map", p->shade.map);
@@ -101,6 +100,12 @@ EXPORT const char *page_choose_shade(struct page *p, double *values, size_t coun
     json_put_number(o, "lo", p->shade.low);
     json_put_number(o, "hi", p->shade.high);
     json_put_integer(o, "criterion", p->shade.criterion.kind);
+    struct json_out *labels = json_put_array(o, "labels");
+    for (size_t k = 0; k < p->shade.label_count; k++) {
+        struct json_out *label = json_add_object(labels);
+        json_put_number(label, "value", p->shade.label[k].value);
+        put_colour(label, "colour", p->shade.label[k].colour);
+    }
     return page_print(p, o);
 }
 
@@ -146,6 +151,8 @@ static struct rgb find_colour(const struct shade *shade, struct steps *s, double
         return mark == PAGE_FAILED ? COLOUR_FAILED : COLOUR_NOT_DONE;
     if (mark == PAGE_UNDECIDED && shade->criterion.kind == CRITERION_GROWTH)
         return colour_of_flag(0.5);
+    if (shade->label_count > 0)
+        return shade_at(shade, value);
     if (criterion_is_stable(&shade->criterion, value))
         return COLOUR_STABLE;
     while (value < s->from[s->last])

@@ -41,7 +41,8 @@ export class Chart {
   layOut(pen, s) {
     const { room, solver, painting: { shade, survey } } = this, gap = room.w < 380 ? 8 : 18;
     const ys = solver.ticks({ kind: s.log.a ? 1 : 0, lo: s.view.a0, hi: s.view.a1 }, room.h / 65);
-    const hasBar = shade && survey && survey.low <= survey.high && shade.criterion !== CRITERION.FLAG;
+    const hasBar = shade && survey && survey.low <= survey.high && shade.criterion !== CRITERION.FLAG
+      && !shade.labels.length;
     const levels = hasBar ? solver.ticks(shade, room.h / 55) : null, x = Math.max(room.x, marginOf(pen, ys) + 1);
     const right = Math.min(room.x + room.w, this.canvas.clientWidth - gap - BAR_WIDTH - marginOf(pen, levels || []));
     const legend = wrapLegend(pen, legendOf(s, this.painting, solver.palette), this.canvas.clientWidth - 2);

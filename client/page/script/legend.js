@@ -22,7 +22,7 @@ export function stipple(pen) {
 /** The entries for what the chart shows.
  * @param {Display} s @param {import("./painting.js").Painting} painting @param {Palette} palette
  * @returns {LegendEntry[]} */
-export function legendOf({ job, profile, edges }, { shade, survey }, palette) {
+export function legendOf({ job, profile, edges, output }, { shade, survey }, palette) {
   const has = (/** @type {number} */ mark) => survey ? survey.occurs[mark] : profile && profile.marks.includes(mark);
   const criterion = shade ? shade.criterion : 0, isTrace = criterion === CRITERION.TRACE;
   const isUndecided = criterion === CRITERION.FLAG || criterion === CRITERION.GROWTH && has(MARK.UNDECIDED);
@@ -39,7 +39,9 @@ export function legendOf({ job, profile, edges }, { shade, survey }, palette) {
     [has(MARK.NO_VALUE), { text: MISSING[MARK.NO_VALUE], colour: palette.noValue }],
     [has(MARK.FAILED), { text: MISSING[MARK.FAILED], colour: palette.failed }],
   ];
-  return entries.filter(([applies]) => applies).map(([, entry]) => entry);
+  const labels = (shade ? shade.labels : []).map(
+    ({ value, colour }) => ({ text: `${output.name} = ${value}`, colour }));
+  return [...labels, ...entries.filter(([applies]) => applies).map(([, entry]) => entry)];
 }
 
 /** @param {Pen} pen @param {LegendEntry} entry */

@@ -1,8 +1,8 @@
 /** What the chart shows. A job with two parameters is a "map". With one parameter, a time series is drawn over that
  * parameter and time ("series"), and any other output is a "curve" whose values are the vertical axis. */
 
-/** The kinds of client/plot/criterion.h. */
-export const CRITERION = { TRACE: 1, FLAG: 2, GROWTH: 3 };
+/** The kinds of client/plot/criterion.h, and PAGE_LABELS of page.h. */
+export const CRITERION = { TRACE: 1, FLAG: 2, GROWTH: 3, LABELS: -2 };
 
 /** Whether an output refers to a time by its index, so that the job's times must stay as they are.
  * @param {Job} job @param {Output} output */

@@ -1,22 +1,25 @@
 import { sheet } from "./frame.js";
 import { MARK } from "./marks.js";
+import { CRITERION } from "./mode.js";
 import { isSame } from "./query.js";
 
 /** The colours of a picture, which are chosen for the very values that it has. */
 
 const SAMPLES = 3000; // values by which the scale is chosen, besides the least and the greatest one
+const DISTINCT = 13; // so many distinct labels are added to them, so that no rare one is missed
 const GOLDEN = (Math.sqrt(5) - 1) / 2; // its multiples scatter the samples over all rows and columns
 
 /** The range of the values that get a colour, some of these values, and the marks that occur.
- * @param {Raster} raster */
-function survey({ strips, w, h }) {
+ * @param {Raster} raster @param {boolean} hasLabels */
+function survey({ strips, w, h }, hasLabels) {
   const hasColour = (/** @type {number} */ mark) => mark === MARK.VALUE || mark === MARK.UNDECIDED;
-  const samples = [], occurs = new Uint8Array(Object.keys(MARK).length);
+  const samples = [], distinct = new Set(), occurs = new Uint8Array(Object.keys(MARK).length);
   let low = Infinity, high = -Infinity;
   for (const { values, marks } of strips) {
     for (let i = 0; i < values.length; i++) {
       occurs[marks[i]] = 1;
       if (!hasColour(marks[i]) || !isFinite(values[i])) continue;
+      if (hasLabels && distinct.size < DISTINCT) distinct.add(values[i]);
       if (values[i] < low) low = values[i];
       if (values[i] > high) high = values[i];
     }
@@ -25,7 +28,7 @@ function survey({ strips, w, h }) {
       if (hasColour(marks[i])) samples.push(values[i]);
     }
   }
-  return { low, high, samples: Float64Array.of(low, high, ...samples), occurs };
+  return { low, high, samples: Float64Array.of(low, high, ...distinct, ...samples), occurs };
 }
 
 /** A raster as pixels. Each strip is painted once for each shade. */
@@ -74,7 +77,7 @@ export class Painting {
       return;
     }
     const choice = { output, map, scale }, isNew = raster !== this.raster;
-    if (isNew || !this.survey) this.survey = survey(raster);
+    if (isNew || !this.survey) this.survey = survey(raster, output.criterion === CRITERION.LABELS);
     if (!this.shade || !isSame(choice, this.choice) || isNew && !raster.isPreview)
       this.shade = this.solver.shade(this.survey.samples, map, scale, output);
     const { shade } = this;

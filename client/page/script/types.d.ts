@@ -248,6 +248,8 @@ interface Shade extends Scale {
   map: number;
   /** The criterion that the colours show. */
   criterion: number;
+  /** If there are any, they replace the scale. */
+  labels: { value: number; colour: string }[];
 }
 
 /** CSS colours for the legend. */

@@ -47,6 +47,21 @@ class Kinds(unittest.TestCase):
             self.assertEqual(len(chart.plot(**options).figure.axes), 2)  # with the colour bar
         self.assertEqual(len(chart.plot(kind="curves", ylabel="F").lines), 2)
 
+    def test_few_labels_get_distinct_colours(self):
+        def label(size, **axes):
+            output = {"n": "argmin(abs(x(1) - X[j]), j)"}
+            places = {"X[j]": "2*j/N", "N": size}
+            return solve(index={"j": size}, let=places, output=output, **{"c": K, "k": K} | axes)
+
+        for chart in label(3), label(3, c=np.linspace(0, 1, 4001)):  # which is not averaged
+            ax = chart.plot()
+            self.assertEqual((legend(ax), len(ax.figure.axes)), (["n = 0", "n = 1", "n = 2"], 1))
+            colours = [x.get_facecolor() for x in ax.get_legend().legend_handles]
+            assert_allclose(ax.collections[0].to_rgba(np.arange(3.0)), colours)
+            self.assertEqual(len(set(colours)), 3)
+        for ax in label(13).plot(), label(3).plot(colours="viridis"):
+            self.assertEqual(len(ax.figure.axes), 2)  # with the colour bar
+
     def test_a_histogram_accounts_for_every_point(self):
         chart = solve(c=0, points={"k": [1, 1, 1, 2, 3, 3, 3, 3]}, output="k + 0*c")
         chart["F"][-2:], chart.error["F"][0] = (np.nan, np.inf), np.inf

@@ -304,6 +304,42 @@ static struct shade chosen(double *values, size_t n, struct shade_wish wish)
     return s;
 }
 
+static void few_labels_have_their_own_colours(void **state)
+{
+    (void)state;
+    const struct shade_wish wish = {.criterion = criterion_of("1 + repeats(s, 1e-3)", false)};
+    const struct shade s = chosen((double[]){16, 0, NAN, 11, 0, -1}, 6, wish);
+    assert_int_equal(s.label_count, 4);
+    for (size_t k = 0; k < 4; k++) {
+        const struct rgb own = shade_at(&s, s.label[k].value);
+        assert_near(s.label[k].value, ((double[]){-1, 0, 11, 16})[k], 0);
+        for (size_t other = 0; other < 4; other++)
+            assert_int_equal(memcmp(&own, &s.label[other].colour, sizeof own) == 0, other == k);
+    }
+    assert_int_equal(chosen((double[]){0, 0.5}, 2, wish).label_count, 0);
+    assert_int_equal(chosen((double[]){0, 1}, 2, (struct shade_wish){0}).label_count, 0);
+    assert_true(criterion_of("argmin(abs(x(end) - X[j]), j)", false).has_labels);
+    assert_false(criterion_of("argmax(x, t < 5) + repeats", false).has_labels);
+}
+
+static void labels_are_not_averaged(void **state)
+{
+    (void)state;
+    struct axis q = even_axis(3), a = even_axis(3);
+    struct raster r;
+    double value;
+    raster_init(&r, &q, &a, 2, 2);
+    r.has_labels = true;
+    raster_add(&r, 9, (double[]){1, 4, 2, 4, 4, 4, 3, 4, 5}, NULL, &(uint8_t){1}, 9);
+    for (size_t k = 0; k < 4; k++) {
+        assert_int_equal(raster_pixel(&r, k / 2, k % 2, &value), RASTER_VALUE);
+        assert_near(value, ((double[]){1, 2, 3, 5})[k], 0);
+    }
+    raster_fini(&r);
+    axis_fini(&q);
+    axis_fini(&a);
+}
+
 static void colours_follow_the_values(void **state)
 {
     (void)state;
@@ -501,6 +537,8 @@ int main(void)
         cmocka_unit_test(scales_go_there_and_back),
         cmocka_unit_test(cells_meet_half_way),
         cmocka_unit_test(pixels_are_means),
+        cmocka_unit_test(labels_are_not_averaged),
+        cmocka_unit_test(few_labels_have_their_own_colours),
         cmocka_unit_test(what_is_not_known_stays_apart),
         cmocka_unit_test(contours_follow_a_circle),
         cmocka_unit_test(contours_stop_at_what_is_not_known),

@@ -22,15 +22,21 @@ class Shade(NamedTuple):
     part: tuple[float, float]  # the positions of these values in the table, from 0 to 1
     criterion: str | None  # "trace", "growth" or "flag" if the colours show stability
     level: float  # the largest stable value of a trace or growth rate
+    labels: list[tuple[float, tuple[float, float, float]]]  # if any, they replace the scale
 
     def make_norm(self) -> colors.Normalize:
-        """Return the norm that maps the limits to 0 and 1."""
+        """Return the norm that maps the limits to 0 and 1, or each label to its colour."""
+        if self.labels:
+            edges = [value - 0.5 for value, _ in self.labels] + [self.labels[-1][0] + 0.5]
+            return colors.BoundaryNorm(edges, len(self.labels))
         if self.scale == "symlog":
             return colors.AsinhNorm(self.linear_width, *self.limits)
         return (colors.LogNorm if self.scale == "log" else colors.Normalize)(*self.limits)
 
     def make_colormap(self) -> colors.Colormap:
         """Return the colormap for `make_norm`."""
+        if self.labels:
+            return colors.ListedColormap([colour for _, colour in self.labels], "labels")
         stable = None
         if self.criterion in ("trace", "growth"):
             low, high = self.make_norm()(np.array([-self.level, self.level]))

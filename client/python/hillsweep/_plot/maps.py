@@ -60,6 +60,12 @@ def _take_means(x: Array, y: Array, values: Any, cells: int) -> tuple[Array, Arr
     return np.array([x[part].mean() for part in i]), np.array([y[part].mean() for part in j]), means
 
 
+def _pick_values(x: Array, y: Array, values: Any) -> tuple[Array, Array, Array]:
+    """Keep evenly spaced points, so that neither axis has more than `_CELLS`."""
+    i, j = (np.argsort(v)[:: -(-v.size // _CELLS)] for v in (x, y))
+    return x[i], y[j], values[np.ix_(i, j)]
+
+
 def find_edges(x: Array, scale: str) -> Array:
     """Return the edges of the cells around sorted values."""
     if scale == "log":
@@ -90,6 +96,21 @@ class Map:
         """Return the edges along x and y, and the means of shape (y, x)."""
         x, y, means = _take_means(self.x, self.y, self.orient(array), cells)
         return find_edges(x, self.ax.get_xscale()), find_edges(y, self.ax.get_yscale()), means.T
+
+    def make_value_cells(self, name: str, values: Any) -> tuple[Array, Array, Array]:
+        """Return the cells of an output. Labels are not averaged."""
+        if np.ndim(values) < 2 or not _core.has_labels(get_expression(self.chart, name)):
+            return self.make_cells(values)
+        x, y, picked = _take_means(*_pick_values(self.x, self.y, self.orient(values)), _CELLS)
+        return find_edges(x, self.ax.get_xscale()), find_edges(y, self.ax.get_yscale()), picked.T
+
+    def list_labels(self, name: str, shade: Shade | None) -> list[Any]:
+        """Return the legend's entries that replace the colour bar, if there are any."""
+        text = typeset(name) if self.options.clabel is None else self.options.clabel
+        return [
+            Patch(facecolor=colour, edgecolor="0.4", lw=0.6, label=f"{text} = {value:.15g}")
+            for value, colour in (shade.labels if shade else [])
+        ]
 
     def make_entry(self, kind: str, label: str) -> Any:
         if kind == name_unreliable(self.chart):
@@ -155,7 +176,9 @@ class Map:
         x, y, means = cells
         if shade is not None:
             style = {"norm": shade.make_norm(), "cmap": shade.make_colormap(), **style}
-            if shade.scale == "log":  # matplotlib would not draw values below 0
+            if shade.labels:
+                means = np.ma.masked_invalid(means)
+            elif shade.scale == "log":  # matplotlib would not draw values below 0
                 means = np.maximum(means, np.finfo(float).tiny)
             elif shade.scale == "symlog":  # it divides by the width, which must not overflow
                 largest = _HUGE * min(shade.linear_width, 1)
@@ -177,6 +200,8 @@ class Map:
             self.add_entry("unstable")
         if self.criterion == "flag":
             self.add_entry("undecided", int((values == 0).sum()))
+        elif labels := self.list_labels(name, shade):
+            self.handles += labels
         else:
             self.draw_bar(mesh, name, shade, [self.ax])
 
@@ -318,7 +343,7 @@ class Scatter(Map):
 
 def draw_maps(maps: list[Map], name: str, style: dict[str, Any]) -> None:
     """Draw the maps of an output with a common colour scale."""
-    cells = [each.make_cells(each.chart[name][each.view.place]) for each in maps]
+    cells = [each.make_value_cells(name, each.chart[name][each.view.place]) for each in maps]
     style = dict(style)
     shade = maps[0].choose_shade(name, np.array([means for _, _, means in cells]), style)
     for each, own in zip(maps, cells, strict=True):

@@ -174,10 +174,11 @@ class Montage:
         shade = maps[0].choose_shade(self.name, values, self.style)
         for each, own in zip(maps, values, strict=True):
             each.counts = maps[0].counts
-            mesh = each.draw_colours(each.make_cells(own), shade, self.style)
+            mesh = each.draw_colours(each.make_value_cells(self.name, own), shade, self.style)
             each.draw_marks(self.name)
-        maps[0].draw_bar(mesh, self.name, shade, [each.ax for each in maps])
-        if handles := maps[0].list_counts():
+        if not (labels := maps[0].list_labels(self.name, shade)):
+            maps[0].draw_bar(mesh, self.name, shade, [each.ax for each in maps])
+        if handles := labels + maps[0].list_counts():
             figure: Any = maps[0].ax.figure
             figure.supxlabel(" ")  # keeps a line free for the legend
             figure.legend(
