@@ -139,6 +139,27 @@ class Scripts(unittest.TestCase):
         s = self.run_script("bifurcation")
         self.assert_near(np.sort(s.chart["maxima"][200, -2:]), expected, 1e-4)
 
+    def test_basins(self):
+        magnets = np.exp(2j * np.pi * np.arange(3) / 3)
+
+        def rates(t, u):
+            pull = (magnets - u[0]) / (abs(magnets - u[0]) ** 2 + 0.09) ** 1.5
+            return [u[1], pull.sum() - 0.5 * u[0] - 0.3 * u[1]]
+
+        s = self.run_script("basins")
+        for i, j in (10, 30), (130, 100), (70, 130):
+            start = s.chart.axes["x0"][i] + 1j * s.chart.axes["y0"][j]
+            end = solve_with_scipy(rates, 25, [start, 0]).y[0, -1]
+            self.assertEqual(s.chart["magnet"][i, j], abs(magnets - end).argmin())
+        self.assert_near(s.fractions[1], s.fractions[2], 1e-3)  # by symmetry
+
+    def test_tongues(self):
+        """The free oscillation has a frequency of 0.38, and locks near its multiples."""
+        chart = self.run_script("tongues").chart
+        for multiple in 1, 2, 3:
+            i = abs(chart.axes["w"] - 0.38 * multiple).argmin()
+            self.assertEqual(chart["periods"][i, 10], multiple)
+
     def test_inverted_pendulum(self):
         """The stable region lies between Mathieu's characteristic curves a0 and b1."""
         s = self.run_script("inverted_pendulum")

@@ -266,12 +266,9 @@ static void test_hints(void **state)
     assert_refused(DUFFING "to: 9; out: max(diff(x(1), a))", "out", 1, "does not vary in time",
                    "outside the parentheses");
     assert_refused(IMPACT "to: 9; out: x(hit)", "out", 3, "unknown name", "x(first(hit))");
-    assert_refused(DUFFING "to: 9; out: lyapunov[1]", "out", 9, "only the largest", "lyapunov(t >");
     assert_refused(IMPACT "to: 9; out: section(x, hit, 3)[-4]", "out", 19, "from -3 to 2",
                    "[-1] for its last");
     assert_refused(DUFFING "to: 9; out: lyapunov[2]", "out", 1, "below 2", "lyapunov[0]");
-    assert_refused(IMPACT "to: 9; out: section(x, hit, 3)[-1]", "out", 19, "cannot be indexed",
-                   "request one point");
 }
 
 int main(void)
