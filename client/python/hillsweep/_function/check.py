@@ -17,6 +17,7 @@ from hillsweep._function.function import Written
 from hillsweep._job.names import find_names
 from hillsweep._source import Source
 from hillsweep._trace import coverage, tracer
+from hillsweep._trace.gates import list_gates
 from hillsweep._trace.stores import preserving
 
 _KEPT_KEYS = ("equations", "start", "t", "period", "grid", "index", "data", "atol", "tolerance")
@@ -128,8 +129,10 @@ def check(
     names, expressions = functions[0].system.names, _list_expressions(functions, job, columns)
     steps_max = coverage.limit_steps([x for f in functions for x in f.trace.nodes], len(names))
     has_constraints = any("'" not in x for x in np.ravel(job.get("equations", [])))
-    # The steps of a job with constraints may be unknown, so it needs many evenly spaced times.
-    is_doubtful = has_constraints or any(x.trace.is_doubtful for x in functions)
+    # The steps of a job with constraints may be unknown, so its branches need many even times.
+    is_doubtful = any(
+        x.trace.is_doubtful or (has_constraints and list_gates(x.trace.nodes)) for x in functions
+    )
 
     @functools.cache
     def create_plan(row: int) -> _core.Plan:

@@ -10,10 +10,12 @@ import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import hillsweep as hs
 import numpy as np
 import work
+from hillsweep._trace import coverage
 from local_pool import BIN, LocalPool
 from numpy import exp, log, sqrt
 from numpy.testing import assert_allclose
@@ -377,6 +379,15 @@ class Both(unittest.TestCase):
         with self.assertRaises(hs.JobError) as caught:
             check(0, root, "z(1)", algebraic="w", k=K)
         self.assertEqual(caught.exception.path, "algebraic")
+
+    def test_a_smooth_python_function_is_called_at_few_times(self) -> None:
+        def root(t: float, y: Any, k: float) -> list[Any]:
+            return [-k * y[1] ** 2, y[1] ** 2 - y[0]]
+
+        with mock.patch.object(coverage, "follow", wraps=coverage.follow) as follow:
+            hs.solve(root, start={"x": 4, "z": 1}, algebraic="z", k=K, t=1, output="z(1)")
+        times = [x for call in follow.call_args_list for x in call.args[-1]]
+        self.assertTrue(0 < len(times) < 20, len(times))
 
     def test_a_power_grid(self) -> None:
         for has_power_loads in False, True:
