@@ -32,6 +32,12 @@ static unsigned find_smoothness(struct model_table t, unsigned limit)
     return order;
 }
 
+static bool is_kink(const struct expr_node *x)
+{
+    return (x->uses & USES_STATE) != 0 &&
+           (x->op == NODE_MAX || x->op == NODE_MIN || x->op == NODE_ABS);
+}
+
 struct rk_lookup_survey rk_passed_lookups_survey(const struct model *m)
 {
     struct rk_lookup_survey s = {.smoothness = 3};
@@ -39,6 +45,7 @@ struct rk_lookup_survey rk_passed_lookups_survey(const struct model *m)
     bool *is_seen = mem_alloc(m->table_count + 1, sizeof *is_seen);
     for (size_t k = 0; k < nodes.count; k++) {
         const struct expr_node *x = &m->graph.node[nodes.node[k]];
+        s.kinks += is_kink(x);
         if ((x->uses & USES_STATE) == 0 || (x->op != NODE_TABLE && !node_op_jumps(x->op)))
             continue;
         if (x->op != NODE_TABLE || x->order > 0) {
@@ -100,6 +107,45 @@ void rk_passed_lookups_init(struct rk_passed_lookups *l, struct model *m, size_t
     }
     lookup_rewrite_directly(m, nodes.node, offset, count, roots->node, roots->count);
     mem_free(offset);
+    mem_free(nodes.node);
+}
+
+/* Returns the kink with its offset. `x` has the new operands. */
+static node_id add_kink(struct rk_passed_lookups *l, struct expr_graph *g, struct expr_node x,
+                        size_t first_row, struct node_list *roots)
+{
+    const node_id offset = node_variable(g, NODE_STATE, first_row + l->count);
+    l->argument[l->count++] = (struct rk_argument){};
+    node_list_add(roots, x.op == NODE_ABS ? node_add(g, x.a, x.a) : node_sub(g, x.a, x.b));
+    const node_id value = node_apply(g, x.op, x.a, x.b);
+    return node_apply(g, x.op == NODE_MIN ? NODE_SUB : NODE_ADD, value, offset);
+}
+
+void rk_passed_lookups_add_kinks(struct rk_passed_lookups *l, struct model *m, size_t first_row,
+                                 struct node_list *roots)
+{
+    struct expr_graph *g = &m->graph;
+    const struct node_list nodes = expand_rates(m);
+    node_id *storage AUTO_FREE = mem_alloc(g->count + 1, sizeof *storage), *image = storage + 1;
+    image[NODE_NONE] = NODE_NONE;
+    l->argument = mem_resize(l->argument, l->count + nodes.count, sizeof *l->argument);
+    l->has_kinks = true;
+    for (const node_id *n = nodes.node; n < nodes.node + nodes.count; n++) {
+        struct expr_node x = g->node[*n];
+        const bool is_changed = image[x.a] != x.a || image[x.b] != x.b || image[x.c] != x.c;
+        x.a = image[x.a];
+        x.b = image[x.b];
+        x.c = image[x.c];
+        if (is_kink(&x))
+            image[*n] = add_kink(l, g, x, first_row, roots);
+        else if (!is_changed)
+            image[*n] = *n;
+        else
+            image[*n] =
+                x.op == NODE_WHERE ? node_where(g, x.a, x.b, x.c) : node_apply(g, x.op, x.a, x.b);
+    }
+    for (struct model_state *s = m->state; s < m->state + m->state_count; s++)
+        s->rhs = image[s->rhs];
     mem_free(nodes.node);
 }
 

@@ -4,8 +4,10 @@
 
 #include "common/solver/chebyshev/choice.h"
 #include "common/solver/method/jacobian_size.h"
+#include "common/solver/method/loose_steps.h"
 #include "common/solver/observers/observers.h"
 #include "common/solver/rosenbrock/choice.h"
+#include "common/solver/stepping/node_list.h"
 #include <math.h>
 
 #define STATES_MIN    12   /* Radau steps are faster for small oscillators */
@@ -21,15 +23,38 @@
  * times as much as the usual number of BDF steps. */
 #define DECAY_TIMES_MIN 100
 
-static bool observes_only_states(const struct model *m)
+static bool has_linear_signals(const struct model *m)
 {
+    const struct expr_graph *g = &m->graph;
     struct observer_plan plan;
+    struct node_list states = {};
+    bool reads_time = false;
     observer_plan_init(&plan, m);
-    bool are_states = true;
-    for (size_t j = 0; j < plan.signal_count; j++)
-        are_states &= m->graph.node[plan.signal[j]].op == NODE_STATE;
+    FOR_REACHABLE (n, g, plan.signal, plan.signal_count) {
+        reads_time |= g->node[n].op == NODE_TIME;
+        if (g->node[n].op == NODE_STATE)
+            node_list_add(&states, n);
+    }
+    const bool are_linear =
+        !reads_time && node_is_affine(g, plan.signal, plan.signal_count, states.node, states.count);
+    mem_free(states.node);
     observer_plan_fini(&plan);
-    return are_states;
+    return are_linear;
+}
+
+/* Few solutions stay within one piece of a table. */
+static bool has_lookups(const struct model *m)
+{
+    const struct expr_node *x = m->graph.node;
+    struct node_list roots = {};
+    for (size_t i = 0; i < m->state_count; i++)
+        node_list_add(&roots, m->state[i].rhs);
+    for (size_t e = 0; e < m->event_count; e++)
+        node_list_add(&roots, m->event[e].condition);
+    const bool is_found = ANY_REACHABLE(n, &m->graph, roots.node, roots.count,
+                                        x[n].op == NODE_TABLE && (x[n].uses & USES_STATE) != 0);
+    mem_free(roots.node);
+    return is_found;
 }
 
 static const char *check_features(const struct model *m)
@@ -38,10 +63,22 @@ static const char *check_features(const struct model *m)
     loose.tolerance = 1;
     if (m->has_local_control || m->tolerance < TOLERANCE_MIN)
         return "it needs global error control, and a tolerance of at least 1e-9";
-    const char *obstacle = chebyshev_choice_find_obstacle(&loose);
-    if (obstacle == NULL && !observes_only_states(m))
-        return "an output follows a formula over time";
-    return obstacle;
+    const char *obstacle = loose_steps_find_obstacle(&loose);
+    if (obstacle != NULL)
+        return obstacle;
+    if (has_lookups(m))
+        return "a table depends on the variables";
+    return has_linear_signals(m) ? NULL : "an output follows a nonlinear formula over time";
+}
+
+/* If an output is taken at an event of the states, most points will reach it, and start again. */
+static bool observes_crossings(const struct model *m)
+{
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
+        if (o->trigger.kind == TRIGGER_EVENT &&
+            (m->graph.node[m->event[o->trigger.event].condition].uses & USES_STATE) != 0)
+            return true;
+    return false;
 }
 
 const char *rk_bdf_find_obstacle(const struct model *m)
@@ -55,7 +92,8 @@ bool rk_bdf_suits(const struct model_problem *problem, bool is_alone)
     const struct model *m = problem->model;
     if (m->first_integrator != FIRST_AUTO || m->state_count < STATES_MIN ||
         m->graph.term_count > 0 || problem->is_search_stage || problem->is_nested_stage ||
-        (is_alone && !rosenbrock_choice_has_many_seams(m)) || check_features(m) != NULL)
+        (is_alone && !rosenbrock_choice_has_many_seams(m)) || observes_crossings(m) ||
+        check_features(m) != NULL)
         return false;
     const struct jacobian_size size = jacobian_size_measure(m);
     return size.fits &&

@@ -26,6 +26,12 @@
 #define KINK_SHARE   0.6
 #define SPLINE_SHARE 1e-4
 
+/* Several kinks may form a bump that the stages of both solutions miss. It is then narrower than
+ * GAP / 2, so its area is at most GAP^2 / 16 times the range of their arguments. A passed kink gets
+ * this share of that range as its error. The offsets of a bump then add up to about half of that
+ * bound. A larger share would double the steps of an ordinary network. */
+constexpr double BUMP_SHARE = GAP / 64;
+
 /* Across a kink, halving a step gains only a factor of 4 for a state, and 2 for an integrand. */
 #define STATE_SHARE     1
 #define INTEGRAND_SHARE 6
@@ -53,12 +59,10 @@ static const double *find_arguments(const struct rk_rows *r, size_t stage)
  * change of its slope. Where it turns, the true solution may also exceed them by its error. */
 static struct course follow_argument(const struct rk_rows *r, size_t j, size_t k)
 {
-    const struct rk_argument *a = &r->program->passed.argument[j];
     const uint8_t *stage = r->tableau == &tableau_8 ? samples_8 : samples_5;
-    const size_t place = j * r->lanes + k, other = j + (a->table->second_pieces > 0) - 2 * a->axis;
+    const size_t place = j * r->lanes + k;
     double x = find_arguments(r, 0)[place], slope = 0, bend = 0, least_slope = INFINITY;
-    struct course c = {a, table_axis(a->table, a->axis), x, x,
-                       .other = find_arguments(r, 0)[other * r->lanes + k]};
+    struct course c = {.low = x, .high = x};
     for (size_t n = 1; n < SAMPLES; n++) {
         const double next = find_arguments(r, stage[n])[place], last_slope = slope;
         slope = (next - x) / (r->tableau->node[stage[n]] - r->tableau->node[stage[n - 1]]);
@@ -116,10 +120,15 @@ static double measure_knots(const struct course *c, bool has_end)
     return jump * range * (has_end ? KINK_SHARE : SPLINE_SHARE * range * range);
 }
 
-/* Returns the offset of an argument, and adds the knots that it passes to `knots`. */
-static double check_argument(struct rk_rows *r, size_t j, size_t k, double *knots)
+/* Returns the error that the stages may miss in a lookup, and adds its passed knots to `knots`. */
+static double check_lookup(struct rk_rows *r, size_t j, size_t k, double *knots)
 {
-    const struct course c = follow_argument(r, j, k);
+    const struct rk_argument *a = &r->program->passed.argument[j];
+    const size_t other = j + (a->table->second_pieces > 0) - 2 * a->axis;
+    struct course c = follow_argument(r, j, k);
+    c.argument = a;
+    c.axis = table_axis(a->table, a->axis);
+    c.other = find_arguments(r, 0)[other * r->lanes + k];
     const double *knot = c.axis.breakpoint, *place = c.argument->place;
     const double share = (c.low - knot[0]) / (knot[c.axis.pieces] - knot[0]);
     const size_t guess =
@@ -134,6 +143,33 @@ static double check_argument(struct rk_rows *r, size_t j, size_t k, double *knot
     if (c.high - c.low <= TURN_RATIO * c.overshoot)
         size += measure_graze(&c, c.low, -c.overshoot, first, excess) +
                 measure_graze(&c, c.high, c.overshoot, last, excess);
+    return size;
+}
+
+/* Returns how far a kink departs from its tangent around an extreme of its argument. */
+static double measure_kink_graze(double extreme, double outward)
+{
+    return fabs(extreme) < fabs(outward) ? fabs(extreme + outward) : 0;
+}
+
+/* The same as check_lookup for a kink. */
+static double check_kink(const struct rk_rows *r, size_t j, size_t k, double *knots)
+{
+    const struct course c = follow_argument(r, j, k);
+    const bool is_passed = c.low < 0 && c.high > 0;
+    const double size = is_passed ? BUMP_SHARE * (c.high - c.low) : 0;
+    *knots += is_passed;
+    if (c.high - c.low > TURN_RATIO * c.overshoot)
+        return size;
+    return size + measure_kink_graze(c.low, -c.overshoot) + measure_kink_graze(c.high, c.overshoot);
+}
+
+/* Returns the offset of an argument. */
+static double check_argument(struct rk_rows *r, size_t j, size_t k, double *knots)
+{
+    const double size = r->program->passed.argument[j].table != nullptr
+                            ? check_lookup(r, j, k, knots)
+                            : check_kink(r, j, k, knots);
     return size * GAP * (0.5 + rk_scatter(j) / 4); /* equal offsets could cancel */
 }
 
@@ -184,6 +220,7 @@ static void settle_debt(struct rk_integrator *w, size_t k, double knots, bool is
         !(m->state_excess[k] <= 1 && m->integrand_excess[k] <= 1 && m->guard_excess[k] <= 1);
     const double arguments = (double)w->program->passed.count;
     const double credit = find_lesser(arguments / FULL_CREDIT, 1); /* of a knot */
+    l->control.knots += is_rejected ? 0 : knots;
     l->control.debt += is_rejected ? knots > 0 || is_grazing : -credit * knots;
     if (l->control.debt > DEBT_MAX + credit * arguments)
         l->obstacle = RK_STRONG_KINKS;

@@ -11,7 +11,10 @@
  *
  *   - Where an argument turns near a knot, its offset gets the size of the possible error. One
  *     further evaluation gives the effect of all offsets, which counts as a local error.
- *   - A step may skip only one piece of a table, or up to 20 where the knots are regular. */
+ *   - A step may skip only one piece of a table, or up to 20 where the knots are regular.
+ *
+ * If the kinks of the rates are passed too, each one that a step passes gets a small offset instead
+ * of the second rule. */
 
 /* Returns the steps of `inner`, which it borrows, with these rules. */
 struct rk_stepper rk_passing_describe(const struct rk_program *p, const struct rk_stepper *inner);

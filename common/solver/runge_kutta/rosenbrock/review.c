@@ -48,10 +48,8 @@ static const struct rk_mode_limits mode_limits = {.real_reach = 1,
 void rk_rosenbrock_start(struct rk_integrator *w, uint32_t lanes)
 {
     struct rk_rosenbrock *x = w->steps;
-    FOR_LANES (k, lanes) {
+    FOR_LANES (k, lanes)
         x->lane[k] = (struct rk_rosenbrock_lane){.tested_step = -INFINITY};
-        rk_rosenbrock_start_signals(w, k);
-    }
     for (size_t i = 0; i < w->program->states; i++)
         x->sunk[i] &= ~lanes;
 }

@@ -57,6 +57,13 @@ static void destroy_steps(void *steps)
         mem_free(arrays[i]);
 }
 
+static void start_lanes(struct rk_integrator *w, uint32_t lanes)
+{
+    rk_rosenbrock_start(w, lanes);
+    FOR_LANES (k, lanes)
+        rk_rosenbrock_start_signals(w, k);
+}
+
 double rk_rosenbrock_estimate_stage_cost(const struct rk_program *p)
 {
     return code_cost(p->code) + STATE_COST * (double)p->states;
@@ -152,7 +159,7 @@ struct rk_stepper rk_rosenbrock_describe(const struct rk_program *p)
                                .review_step = rk_rosenbrock_review_step,
                                .create = create_steps,
                                .destroy = destroy_steps,
-                               .start = rk_rosenbrock_start,
+                               .start = start_lanes,
                                .check_attempt = rk_rosenbrock_check_signals,
                                .check_lag = rk_rosenbrock_check_lag,
                                .evaluate_end = evaluate_end};

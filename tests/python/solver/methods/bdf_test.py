@@ -94,6 +94,65 @@ class Choice(unittest.TestCase):
         self.assertEqual(one.error["F"].tobytes(), many.error["F"].tobytes())
 
 
+class Switches(unittest.TestCase):
+    def test_idle_ones_cost_no_step(self):
+        plain = solve_and_count(HEAT, p=10 * RATES)[1]["bdf"]
+        true = 2 + np.exp(-DECAY * np.outer(10 * RATES, TIMES))
+        for keys in (
+            {"equations": HEAT["equations"].replace("2*u[j]", "2*max(u[j], 0)")},
+            {"equations": HEAT["equations"] + " + where(u[j] > 9, -1, 0)"},
+            {"events": {"e": {"when": "u[0] > 50", "stop": True}}},
+        ):
+            with self.subTest(keys):
+                chart, work = solve_and_count(HEAT | keys, p=10 * RATES)
+                self.assertEqual(work, {"bdf": plain})
+                assert_all_done(chart, true, 3e-3)
+
+    def test_only_the_points_that_cross_one_are_deferred(self):
+        levels = np.array([1, 1.5, 2.5, 2.75])
+        events = {"e": {"when": "u[0] < c", "stop": True}}
+        chart, work = solve_and_count(HEAT, p=10, c=levels, events=events, output={"F": "end"})
+        self.assertEqual(work["bdf"].finished, 2)
+        self.assertEqual(
+            work["bdf"].deferrals, {"the solution reaches a kink, a jump or an event": 2}
+        )
+        assert_all_done(chart, np.r_[1, 1, -np.log(levels[2:] - 2) / (10 * DECAY)], 1e-3)
+
+    def test_guards_of_empty_cells_are_idle(self):
+        equations = "u[j]' = 2*N^2*(u[max(j - 1, 0)] - 2*u[j] + u[min(j + 1, N - 1)]) - p*{}"
+        keys = {"start": {"u[j]": "j == 0"}, "p": RATES, "output": {"F": "min(sum(u[j], j))"}}
+        chart, work = solve_and_count(HEAT, equations=equations.format("max(u[j], 0)"), **keys)
+        self.assertEqual(list_finishers(work), {"bdf": RATES.size})
+        assert_all_done(chart, np.exp(-RATES), 1e-3)
+
+    def test_linear_signals(self):
+        output = {"F": "mean(u[0] - 2*u[10] + 5)", "G": "min(sum(u[j], j) + p*u[0])"}
+        chart, work = solve_and_count(HEAT, p=RATES, output=output, tolerance=1e-6, solver="bdf")
+        self.assertEqual(list_finishers(work), {"bdf": RATES.size})
+        assert_all_done(chart, 3 - np.expm1(-DECAY * RATES) / (DECAY * RATES), 1e-5)
+        assert_all_done(chart, 2 * N + RATES * (2 + np.exp(-DECAY * RATES)), 1e-4, name="G")
+
+    def test_a_reset_amplifies_the_error_of_a_linear_signal(self):
+        events = {"dose": {"at": 1, "set": {"u[0]": "1e8*u[0]"}}}
+        events |= {"alarm": {"when": "u[0] > 100", "stop": True}}
+        keys = {"t": 2, "events": events, "output": {"F": "section(u[0] + u[10], alarm, 1)"}}
+        chart, work = solve_and_count(HEAT, p=RATES / 4, **keys, solver="bdf")
+        self.assertEqual(list_finishers(work), {"bdf": RATES.size})
+        assert_covers(chart, 1e8 * (2 + np.exp(-DECAY * RATES / 4)) + 2)
+
+    def test_a_flux_is_given_up_at_once(self):
+        _, work = solve_and_count(HEAT, p=10 * RATES, output={"F": "mean(u[0] - u[1])"})
+        self.assertEqual(work["bdf"].finished, 0)
+        self.assertLess(work["bdf"].steps, 20 * RATES.size)
+
+    def test_threads_give_equal_bytes(self):
+        job = HEAT | {"equations": HEAT["equations"] + " - 40*max(u[j], c)"}
+        keys = {"c": np.linspace(-0.1, 0.1, 41), "p": 10, "output": {"F": "u[0] + u[1]"}}
+        one, many = (hs.solve(job, **keys, threads=n) for n in (1, 3))
+        self.assertEqual(one["F"].tobytes(), many["F"].tobytes())
+        self.assertEqual(one.error["F"].tobytes(), many.error["F"].tobytes())
+
+
 class Errors(unittest.TestCase):
     def test_backward_in_time(self):
         chart, work = solve_and_count(HEAT, p=-RATES, t=-TIMES, solver="bdf")

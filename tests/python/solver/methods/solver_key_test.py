@@ -82,6 +82,7 @@ class Selection(unittest.TestCase):
         noisy = {"equations": "x' = -k*x + xi", "noise": {"white": "xi"}}
         delayed = {"equations": "x' = -k*x(t - 1)"}
         periodic = OSCILLATOR | {"equations": "x'' = -(k + cos(t))*x"}
+        ramp = {"x": [-1, 0, 2], "values": [0, 1, 2], "interpolation": "linear"}
         dense = add_followers(DECAY, 300, "-u[j]*m") | {"let": {"m": "sum(u[j], j)"}}
         for solver, keys, reason in (
             *((x, noisy | {"output": "expect(x(1))"}, "with noise") for x in SOLVERS),
@@ -94,7 +95,7 @@ class Selection(unittest.TestCase):
             ("chebyshev", {"tolerance": 1e-9}, "error_control"),
             ("chebyshev", {"equations": "x' = -k*abs(x)"}, "kink"),
             ("bdf", {"error_control": "local"}, "global"),
-            ("bdf", {"equations": "x' = -k*abs(x)"}, "kink"),
+            ("bdf", {"equations": "x' = -k*W(x)", "data": {"W": ramp}}, "table"),
             ("bdf", {"output": "mean(x^2)"}, "formula"),
             ("chebyshev", {"carry": "k"}, "carry"),
             ("chebyshev", {"output": "x(argmin(x)/2)"}, "nested"),
@@ -106,7 +107,7 @@ class Selection(unittest.TestCase):
 class Report(unittest.TestCase):
     SLIDING = add_followers(
         DECAY | OSCILLATOR | {"equations": "x'' = -x - k*sign(x')", "t": 20}, 100
-    ) | {"grid": {"k": [0.01, 0.15, 0.3]}, "output": {"F": "x(end)"}}
+    ) | {"grid": {"k": [0.01, 0.15, 0.3]}, "output": {"F": "x(end)"}, "solver": "runge-kutta"}
 
     def test_deferred_points_count_for_the_method_that_finishes_them(self):
         answer = json.loads(check(self.SLIDING, "--json"))
