@@ -56,6 +56,9 @@ LINEAR = {"equations": ["y'' + (1 + 0.3*cos(1.7*t))*y = 0", "z'' + a*(1 + q*y)*z
           "output": {"F": "z(8) + y(8)", "G": "log(mean(z^2))"}}
 FLOQUET = {"equations": ["x'' + x'/20 + (a + q*cos(t))*x = (y - x)/3", "y'' + 2*y = (x - y)/3"], "output": {"F": "mu"},
            "grid": LINEAR["grid"], "tiles": [5, 3]}
+MAPS = {"equations": "x'' + d*x' + w^2*x = sin(t + t^2/60)", "start": {"x": 0, "x'": 0}, "t": 60, "tiles": [5, 3],
+        "grid": {"d": {"from": 0.02, "to": 0.3, "count": 110}, "w": {"from": 1, "to": 4, "count": 170}},
+        "output": {"F": "x(end)", "G": "rms(x)", "H": "max(abs(x))"}}
 
 # Instruction set and threads; jobs and ways of solving.
 WAYS = (("portable", 1), ("avx2", 2), ("avx512", 1), ("avx512", 2)) if SLOW == 1 else (("portable", 2),)
@@ -106,7 +109,8 @@ class Bits(Runs):
 
     def test_interpolated_charts(self):
         self.assertIn("interpolation with a bound", self.client("check", self.write_job(LINEAR), "--json", broker=False).stdout)
-        for job in LINEAR, FLOQUET:
+        self.assertIn("composed transition maps", self.client("check", self.write_job(MAPS), "--json", broker=False).stdout)
+        for job in LINEAR, FLOQUET, MAPS:
             first = self.run_job(job)
             for isa, threads in WAYS:
                 self.assertEqual(self.run_job(job, threads, {"HILLSWEEP_ISA": isa}), first)

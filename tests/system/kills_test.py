@@ -25,6 +25,13 @@ FLOQUET = {
     "grid": {"Ω": spread(1, 4, 250), "q": spread(0, 1, 150)},
     "output": {"mu": "mu", "stable": "stable", "angle": "arg(multiplier[1])"},
 }
+MAPS = {
+    "equations": "x'' + d*x' + w^2*x = sin(t + t^2/60)",
+    "start": {"x": 0, "x'": 0},
+    "t": 60,
+    "grid": {"d": spread(0.02, 0.3, 110), "w": spread(1, 4, 170)},
+    "output": {"x": "x(end)", "rms": "rms(x)", "peak": "max(abs(x))"},
+}
 SERIES = {
     "equations": ["x'' + 0.1*x' + sin(x) = F*cos(Ω*t) + y", "y' = -y + 0.1*x'"],
     "start": {"x": 0, "x'": 0, "y": 0},
@@ -61,6 +68,7 @@ NOISY_GRID = {"grid": {"m": spread(0.5, 1.5, 60)}}
 # Each job with its tiles on the broker.
 JOBS = {
     "floquet": (FLOQUET, [20, 3]),  # they cut the cell, and its runs of 32 points
+    "composed_maps": (MAPS, [10, 3]),
     "slices": (three_axes(60), [20, 1]),
     "series": (SERIES, [10, 2]),
     "indexed_outputs": (RING, [1, 20]),

@@ -781,6 +781,19 @@ static bool takes_all(const void *shared)
     return p->is_uniform;
 }
 
+/* The columns of a grid are interpolated, but some of them miss the tolerance. */
+static double find_rival_share(const void *shared)
+{
+    constexpr double INTEGRATED_SHARE = 0.4;
+    const struct late_problem *p = shared;
+    const struct expr_node *x = p->system.model->graph.node;
+    const double periods =
+        (x[p->node[LATE_LAST]].value - x[p->node[LATE_FROM]].value) / x[p->node[LATE_PERIOD]].value;
+    return p->propagation.shared == NULL && periods < LATE_FEW_PERIODS
+               ? INTEGRATED_SHARE * late_problem_count_integrations(p) / periods
+               : 0;
+}
+
 /* A typical time, without interpolation. */
 static double point_cost_ns(const void *shared)
 {
@@ -796,6 +809,7 @@ const struct shortcut late_values_shortcut = {
     .destroy = destroy,
     .borrow_propagator = borrow_propagator,
     .takes_all = takes_all,
+    .rival_share = find_rival_share,
     .point_cost_ns = point_cost_ns,
     .workspace_create = workspace_create,
     .workspace_destroy = workspace_destroy,

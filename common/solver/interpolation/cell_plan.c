@@ -16,6 +16,10 @@
 #define GOOD_SHARE       0.15 /* a cheaper cell is not halved unless it loses points, ... */
 #define SPLIT_JUDGEMENTS 16   /* ... nor is one that costs fewer judgements */
 
+/* A cell is not judged if its rival costs fewer judgements, of which each may take this share. */
+constexpr double RIVAL_JUDGEMENTS = 2;
+constexpr double RIVAL_BUDGET_SHARE = 0.15;
+
 enum {
     PILOTS = 32,
     STEP_PARTS = 3,
@@ -80,15 +84,16 @@ static void count_nodes(const struct cell_plan *s, const struct cell *c, struct 
         j->truncation[f] += error[f];
 }
 
-static void choose_kind(struct cell_tree *tree, struct cell *c, struct judgement *j)
+static void choose_kind(struct cell_plan *s, struct cell *c, struct judgement *j)
 {
+    struct cell_tree *tree = &s->tree;
     const double fields = (double)tree->plane->fields, outer = (double)j->nodes[OUTER],
                  inner = (double)j->nodes[INNER];
     const double sum_ns = fields * inner * (0.15 + 0.5 * outer / (double)c->count[INNER]);
-    const double cost =
-        NODE_COST * outer * inner + (j->missed + sum_ns / j->point_ns) * cell_count_points(c);
-    if (cost <= COST_SHARE_MAX * cell_count_points(c) && outer <= CELL_NODES_MAX &&
-        inner <= CELL_NODES_MAX &&
+    const double cost = NODE_COST * outer * inner +
+                        (j->missed * s->rival_share + sum_ns / j->point_ns) * cell_count_points(c);
+    if (cost <= find_lesser(COST_SHARE_MAX, s->rival_share) * cell_count_points(c) &&
+        outer <= CELL_NODES_MAX && inner <= CELL_NODES_MAX &&
         fields * outer * inner * (double)tree->plane->interleaved <= FIELD_NODES_MAX)
         j->cost = cost, c->fit = cell_fit_create(tree, c, j->nodes, j->truncation);
 }
@@ -114,10 +119,12 @@ static int judge(struct cell_plan *s, struct cell *c, struct judgement *j,
     double *target AUTO_FREE = mem_alloc(2 * p->fields, sizeof *target);
     double middle[2], point[MODEL_PARAMETERS_MAX];
     size_t steps;
-    *j = (struct judgement){.cost = cell_count_points(c),
+    *j = (struct judgement){.cost = s->rival_share * cell_count_points(c),
                             .effort = INFINITY,
                             .target = target,
                             .truncation = target + p->fields};
+    if (s->rival_share < 1 && j->cost < RIVAL_JUDGEMENTS * JUDGEMENT_COST)
+        return 0;
     for (size_t d = OUTER; d <= INNER; d++) {
         j->half[d] = (c->high[d] - c->low[d]) / 2;
         middle[d] = c->low[d] + j->half[d];
@@ -136,7 +143,7 @@ static int judge(struct cell_plan *s, struct cell *c, struct judgement *j,
     j->effort = JUDGEMENT_COST * find_greater(skipping, 1) + JUDGEMENT_NS / j->point_ns;
     for (size_t d = OUTER; d <= INNER; d++)
         count_nodes(s, c, j, d);
-    choose_kind(&s->tree, c, j);
+    choose_kind(s, c, j);
     j->direction = choose_direction(s, c, j);
     return 0;
 }
@@ -149,7 +156,7 @@ static bool may_gain_from_halves(const struct cell_plan *s, const struct cell *c
     return s->budget >= 2 * j->effort && c->count[j->direction] >= PLANE_SIDE_MIN &&
            j->cost >= SPLIT_JUDGEMENTS * j->effort &&
            (j->missed * cell_count_points(c) > 4 * j->effort ||
-            j->cost >= GOOD_SHARE * cell_count_points(c));
+            j->cost >= find_lesser(GOOD_SHARE, s->rival_share) * cell_count_points(c));
 }
 
 /* Adds the cell's cost to *cost. The first half may use only half of the remaining budget. */
@@ -180,7 +187,9 @@ int cell_plan_decide(void *plan, struct cell *root, const struct progress *progr
 {
     struct cell_plan *s = plan;
     double cost = 0;
-    s->budget = find_lesser(BUDGET_SHARE * cell_count_points(root), BUDGET_MAX);
+    s->budget = find_lesser(find_lesser(BUDGET_SHARE, RIVAL_BUDGET_SHARE * s->rival_share) *
+                                cell_count_points(root),
+                            BUDGET_MAX);
     const int status = plan_cell(s, root, &cost, progress);
     s->share = cost / cell_count_points(root);
     return status;

@@ -12,7 +12,8 @@ struct cell_plan {
     struct cell_tree tree; /* its fits are those of cell_fit.h */
     struct node_solver solver;
     struct majorant *majorant;
-    double share; /* the cost of the latest plane, over that of integrating its points */
+    double share;       /* the cost of the latest plane, over that of integrating its points */
+    double rival_share; /* the cost of a point that is not interpolated */
     double budget;
 };
 

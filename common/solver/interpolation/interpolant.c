@@ -32,6 +32,7 @@ struct interpolant *interpolant_create(const struct model_problem *problem,
         mem_free(s);
         return NULL;
     }
+    s->cells.rival_share = 1;
     s->cells.solver = (struct node_solver){&s->plane, store, .isa = isa};
     s->cells.tree =
         (struct cell_tree){&s->plane, cell_plan_decide, cell_fit_destroy, .owner = &s->cells};
@@ -47,6 +48,11 @@ void interpolant_destroy(struct interpolant *s)
     node_solver_fini(&s->cells.solver);
     output_check_destroy(s->check);
     mem_free(s);
+}
+
+void interpolant_set_rival(struct interpolant *s, double share)
+{
+    s->cells.rival_share = share;
 }
 
 static bool has_enough_digits(struct interpolant *s, const struct point_table *t, size_t k)
@@ -127,15 +133,13 @@ int interpolant_solve(struct interpolant *s, struct point_solver next, struct po
     return point_subset_solve(next, points, misses, &rest);
 }
 
-double interpolant_forecast_share(const struct model_problem *problem)
+double interpolant_forecast_share(const struct model_problem *problem, double rival_share)
 {
     struct interpolant *s = interpolant_create(problem, NULL, isa_default());
-    uint64_t middle = 0;
     if (s == NULL)
-        return 1;
-    for (size_t j = 0; j < problem->model->parameter_count; j++)
-        middle += problem->axis[j].count / 2 * s->plane.stride[j];
-    const struct plane_place place = plane_locate(&s->plane, middle);
+        return rival_share;
+    interpolant_set_rival(s, rival_share);
+    const struct plane_place place = plane_locate_middle(&s->plane);
     cell_tree_find(&s->cells.tree, &place, &(struct progress){0});
     const double share = s->cells.share;
     interpolant_destroy(s);

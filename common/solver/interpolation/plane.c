@@ -84,6 +84,14 @@ struct plane_place plane_locate(const struct plane *p, uint64_t grid_index)
     return place;
 }
 
+struct plane_place plane_locate_middle(const struct plane *p)
+{
+    uint64_t middle = 0;
+    for (size_t j = 0; j < p->problem->model->parameter_count; j++)
+        middle += p->problem->axis[j].count / 2 * p->stride[j];
+    return plane_locate(p, middle);
+}
+
 void plane_write_point(const struct plane *p, uint64_t origin, const double at[2], double *point)
 {
     for (size_t j = 0; j < p->problem->model->parameter_count; j++)

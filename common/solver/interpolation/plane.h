@@ -39,6 +39,9 @@ bool plane_choose(struct plane *p, const struct model_problem *problem);
 
 struct plane_place plane_locate(const struct plane *p, uint64_t grid_index);
 
+/* Returns the place of the point in the middle of the grid. */
+struct plane_place plane_locate_middle(const struct plane *p);
+
 /* Writes point[parameter_count], for the values at[2] of the axes in the plane with that origin. */
 void plane_write_point(const struct plane *p, uint64_t origin, const double at[2], double *point);
 

@@ -3,7 +3,6 @@
 
 #include "common/base/extremes.h"
 #include "common/model/analysis/analyticity.h"
-#include "common/solver/method/track.h"
 
 #define CENTRE_TOLERANCE 1e-7 /* its errors are part of the enclosures */
 #define TIME_SLACK       1e-9 /* for the rounding of times */
@@ -27,33 +26,11 @@ static struct evaluator *compile_times(const struct model *m)
     return evaluator_create(m, root, (size_t)(next - root));
 }
 
-static int set_up_curve(struct centre *s, const struct model_problem *problem, enum isa isa)
-{
-    struct model view = *problem->model;
-    view.observable_count = view.output_count = 0;
-    view.times = (struct model_times){.count = 2, .from = view.times.from, .to = view.times.to};
-    view.tolerance = CENTRE_TOLERANCE;
-    s->curve = model_copy(&view);
-    for (size_t i = 0; i < view.state_count; i++) {
-        struct observable o = observable_of(OBSERVE_SERIES);
-        o.node = node_variable(&s->curve->graph, NODE_STATE, i), o.length = 2;
-        model_add_observable(s->curve, &o);
-    }
-    const struct model_problem curve = {.model = s->curve, .axis = problem->axis};
-    if (s->planner->setup(&curve, &s->plan, NULL) != 0)
-        return -1;
-    s->solver = s->planner->workspace_create(s->plan, isa);
-    point_table_init_borrowing(&s->table, s->curve);
-    s->table.series->track = s->track = track_allocate();
-    return 0;
-}
-
 bool centre_init(struct centre *s, const struct model_problem *problem, const node_id *roots,
                  size_t count, enum isa isa)
 {
     const struct model *m = problem->model;
-    *s = (struct centre){.planner = problem->planner,
-                         .model = m,
+    *s = (struct centre){.model = m,
                          .list = node_list_reachable(&m->graph, roots, count),
                          .row = mem_alloc(m->graph.count, sizeof *s->row),
                          .times = compile_times(m)};
@@ -63,20 +40,14 @@ bool centre_init(struct centre *s, const struct model_problem *problem, const no
         s->fields += m->observable[j].length;
     s->nodes = evaluator_create(m, s->list, s->node_count);
     s->window = mem_alloc(s->fields, sizeof *s->window);
-    return set_up_curve(s, problem, isa) == 0;
+    return tracked_point_init(&s->point, problem, CENTRE_TOLERANCE, isa);
 }
 
 void centre_fini(struct centre *s)
 {
-    if (s->plan != NULL) {
-        point_table_fini(&s->table);
-        track_destroy(s->track);
-        s->planner->workspace_destroy(s->solver);
-        s->planner->destroy(s->plan);
-    }
+    tracked_point_fini(&s->point);
     evaluator_destroy(s->nodes);
     evaluator_destroy(s->times);
-    model_destroy(s->curve);
     mem_free(s->list);
     mem_free(s->storage);
     mem_free(s->row);
@@ -85,24 +56,10 @@ void centre_fini(struct centre *s)
 
 /* ---- enclosures ---- */
 
-/* Encloses a polynomial for fractions within `reach` of u, by its value, slope and curvature. */
-static void enclose_polynomial(const double *c, size_t terms, double u, double reach, double *value,
-                               double *width)
-{
-    double x = 0, slope = 0, curvature = 0;
-    for (size_t k = terms; k-- > 0;) {
-        slope = slope * u + x, x = x * u + c[k];
-        if (k >= 2)
-            curvature = curvature * (u + reach) + (double)(k * (k - 1)) * fabs(c[k]);
-    }
-    *value = x;
-    *width += reach * (fabs(slope) + reach / 2 * curvature);
-}
-
 /* Writes [1 + state][value, width][pieces] for the time and the states. */
 static void enclose_states(struct centre *s, size_t parts, double start, double *out)
 {
-    const struct track *t = s->track;
+    const struct track *t = s->point.track;
     const size_t n = s->pieces, steps = track_count_steps(t);
     for (size_t k = 0; k < n; k++) {
         const size_t index = k > 0 ? (k - 1) / parts : 0, next = k / parts;
@@ -117,9 +74,7 @@ static void enclose_states(struct centre *s, size_t parts, double start, double 
                                (k > 0 ? step->event_count : 0));
         for (size_t i = 0; i < t->states; i++) {
             double *x = out + 2 * (i + 1) * n + k;
-            x[n] = track_find_errors(t, step)[i];
-            enclose_polynomial(track_find_polynomials(t, step) + i * step->terms, step->terms, u,
-                               reach, x, x + n);
+            track_enclose(t, step, i, (double[]){u, reach}, x, x + n);
         }
     }
 }
@@ -133,7 +88,7 @@ static void enclose_ends(const struct centre *s, double *out)
     for (size_t i = 0; i < s->model->state_count; i++)
         for (size_t e = 0; e < 2; e++) {
             double *x = out + 2 * (i + 1) * n + e * (n - 1);
-            x[n] = find_greater(x[n], fabs(s->table.observed[i].value[e] - *x));
+            x[n] = find_greater(x[n], fabs(s->point.table.observed[i].value[e] - *x));
         }
 }
 
@@ -150,7 +105,7 @@ static void enclose_nodes(struct centre *s, size_t parts, double start)
     for (size_t i = 0; i < states; i++)
         state[i] = (struct variable_values){x + (2 * i + 2) * n, x + (2 * i + 3) * n, 1};
     for (size_t j = 0; j < s->model->parameter_count; j++)
-        parameter[j] = (struct variable_values){s->table.parameter[j], NULL, 0};
+        parameter[j] = (struct variable_values){s->point.table.parameter[j], NULL, 0};
     for (size_t k = 0; k < s->node_count; k++) {
         double *own = out[k] = s->storage + 4 * k * n;
         out[s->node_count + k] = own + n;
@@ -202,42 +157,23 @@ static double find_last_time(const struct centre *s, const double *time)
     return s->direction * (last - time[1]) > 0 ? time[1] : last;
 }
 
-/* Whether the steps cover the span without a gap, which a skipped cycle would leave. */
-static bool is_covered(const struct centre *s, const double span[2])
-{
-    double reached = span[0];
-    for (size_t k = 0; k < track_count_steps(s->track); k++) {
-        const struct track_step *step = track_find_step(s->track, k);
-        reached = step->start == reached ? step->end : NAN;
-    }
-    return s->direction * (reached - span[1]) >= 0 && !s->table.has_failed[0] &&
-           s->track->states == s->model->state_count;
-}
-
 int centre_solve(struct centre *s, const double *point, size_t parts, size_t *steps,
                  const struct progress *progress)
 {
     const size_t count = 2 + 2 * s->model->observable_count;
-    double *time AUTO_FREE = mem_alloc(count, sizeof *time), ends[ANALYTIC_STATES_MAX][2];
+    double *time AUTO_FREE = mem_alloc(count, sizeof *time);
     double **out AUTO_FREE = mem_alloc(count, sizeof *out);
-    point_table_reset(&s->table, 1);
-    s->table.is_alone = true;
-    for (size_t j = 0; j < s->model->parameter_count; j++)
-        s->table.parameter[j][0] = point[j];
+    tracked_point_select(&s->point, point);
     for (size_t k = 0; k < count; k++)
         out[k] = time + k;
-    point_table_evaluate(&s->table, s->times, 0, 1, out, NULL);
+    point_table_evaluate(&s->point.table, s->times, 0, 1, out, NULL);
     s->direction = time[1] < time[0] ? -1 : 1;
     const double span[] = {time[0], find_last_time(s, time)};
-    for (size_t i = 0; i < s->model->state_count; i++)
-        s->table.observed[i].value = ends[i];
-    s->table.series->time = span;
-    track_restart(s->track, 0);
-    if (s->planner->solve(s->solver, &s->table, progress) != 0)
+    size_t taken;
+    if (tracked_point_solve(&s->point, span, &taken, progress) != 0)
         return -1;
-    const size_t taken = track_count_steps(s->track);
     parts = find_min(parts + PIECES_MIN / (taken + 1), NUMBERS_MAX / (s->node_count * (taken + 1)));
-    *steps = parts > 0 && is_covered(s, span) ? taken : 0;
+    *steps = parts > 0 ? taken : 0;
     s->pieces = 1 + *steps * parts;
     if (*steps > 0) {
         enclose_nodes(s, parts, span[0]);

@@ -2,7 +2,7 @@
 #define COMMON_SOLVER_MAJORANT_CENTRE_H
 
 #include "common/solver/majorant/spread.h"
-#include "common/solver/method/method.h"
+#include "common/solver/method/tracked_point.h"
 
 /* The solution at the centre of a rectangle of parameters, and enclosures of nodes along it. Its
  * steps are cut into *pieces*; piece 0 is the initial time. A *field* is one value of an
@@ -21,12 +21,8 @@ struct centre {
     struct enclosure *row;       /* [graph.count] */
     struct field_window *window; /* [fields] */
 
-    const struct method *planner;
     const struct model *model;
-    struct model *curve; /* with all states as its observables */
-    void *plan, *solver;
-    struct point_table table;
-    struct track *track;
+    struct tracked_point point;
     node_id *list;
     size_t node_count;
     struct evaluator *nodes, *times;

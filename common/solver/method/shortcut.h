@@ -17,6 +17,9 @@ struct shortcut {
     /* Offers it a source of transition matrices, before it has any workspace. */
     void (*borrow_propagator)(void *shared, const struct transition_method *propagator);
     bool (*takes_all)(const void *shared); /* but for single difficult points */
+    /* If it takes all: the share of the cost of integrating a point below which another method is
+     * cheaper still, or 0. */
+    double (*rival_share)(const void *shared);
     double (*point_cost_ns)(const void *shared);
     /* Borrows a store for the nodes of its interpolation. */
     void *(*workspace_create)(const void *shared, struct node_store *nodes, enum isa isa);

@@ -27,4 +27,11 @@ static inline double instant_find_scale(double span, double elapsed)
     return span > INSTANT_ENDLESS_SPAN ? fmin(span, fmax(1, 0x1p10 * fabs(elapsed))) : span;
 }
 
+/* The time 0 has no rounding error, but an integrator resolves only a fraction of the span. Returns
+ * what that adds to the radius of an instant. */
+static inline double instant_find_floor(double time, double span)
+{
+    return time == 0 ? 0x1p-90 * instant_find_scale(span, 0) : 0;
+}
+
 #endif

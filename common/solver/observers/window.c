@@ -6,9 +6,8 @@ static double find_inset(const struct window *w, const struct observer *ob, size
                          struct uncertain bound)
 {
     const double length = fabs(w->end.value - w->begin.value);
-    /* The time 0 has no rounding error, but an integrator resolves only a fraction of the span. */
-    const double radius = observer_instant(ob, lane, bound) +
-                          (bound.value == 0 ? 0x1p-90 * instant_find_scale(length, 0) : 0);
+    const double radius =
+        observer_instant(ob, lane, bound) + instant_find_floor(bound.value, length);
     return ob->owner->direction[lane] * fmin(radius, length / 4);
 }
 

@@ -43,4 +43,12 @@ void model_solver_destroy(struct model_solver *s);
 int model_solver_run(struct model_solver *s, struct point_table *points,
                      const struct progress *progress);
 
+/* How most points of a linear chart avoid their integration. It depends on the problem alone. */
+struct chart_forecast {
+    double share;       /* of the cost of integrating them */
+    const char *method; /* static; NULL if they are integrated */
+    bool is_first;      /* no other method precedes it */
+};
+struct chart_forecast model_plan_forecast_chart(const struct model_plan *plan);
+
 #endif

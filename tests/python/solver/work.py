@@ -15,6 +15,7 @@ SOLVERS = {
     "Chebyshev steps for stiff diffusion": "chebyshev",
     "Runge-Kutta steps across the knots of tables": "passing",
     "Rosenbrock steps across the knots of tables": "stiff passing",
+    "composed transition maps": "maps",
     "Runge-Kutta steps across kinks": "passing kinks",
     "stochastic Runge-Kutta steps for single runs": "single runs",
     "stochastic Runge-Kutta steps of two sizes": "many paths",

@@ -30,6 +30,7 @@ static const struct choice {
     {"`equations`: [`y'' = -sin(y)`, `z'' = -(a + y + q*y^2)*z`], "
      "`start`: {`y`: 1, `y'`: 0, `z`: 1, `z'`: 0}, `t`: 5",
      "{`m`: `max(z)`}", 5, 0, "Taylor series", "step-by-step"},
+    {FORCED, "{`m`: `max(z)`}", 300, 0, "composed transition maps", "forcing term"},
     {FORCED, VALUE, 300, 0, "interpolation with a bound", "forcing term"},
     {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", "is nonlinear"},
 };
