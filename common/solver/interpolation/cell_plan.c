@@ -16,9 +16,10 @@
 #define GOOD_SHARE       0.15 /* a cheaper cell is not halved unless it loses points, ... */
 #define SPLIT_JUDGEMENTS 16   /* ... nor is one that costs fewer judgements */
 
-/* A cell is not judged if its rival costs fewer judgements, of which each may take this share. */
-constexpr double RIVAL_JUDGEMENTS = 2;
-constexpr double RIVAL_BUDGET_SHARE = 0.15;
+/* Against a rival, the judgements may cost this share of it. A cell that would lose is halved only
+ * if its nodes are at most this share as dense as those of its parent. */
+constexpr double RIVAL_BUDGET_SHARE = 0.5;
+constexpr double THINNING_SHARE = 0.8;
 
 enum {
     PILOTS = 32,
@@ -34,6 +35,7 @@ struct judgement {
     double missed;   /* the share of points that the errors of large neighbours will spoil */
     double *target, *truncation; /* [field] */
     size_t nodes[2];
+    double density;   /* of the nodes that the bound demands among the points; may exceed 1 */
     size_t direction; /* in which it changes most */
 };
 
@@ -79,21 +81,21 @@ static void count_nodes(const struct cell_plan *s, const struct cell *c, struct 
     const bool has_room = j->half[d] > 1e-9 * fabs(c->low[d]) && j->missed < COST_SHARE_MAX;
     const double nodes =
         has_room ? majorant_count_nodes(s->majorant, j->half, d, j->target, error) : INFINITY;
+    j->density *= nodes / (double)c->count[d];
     j->nodes[d] = nodes < (double)c->count[d] ? (size_t)nodes : c->count[d];
     for (size_t f = 0; j->nodes[d] < c->count[d] && f < fields; f++)
         j->truncation[f] += error[f];
 }
 
-static void choose_kind(struct cell_plan *s, struct cell *c, struct judgement *j)
+static void choose_kind(struct cell_tree *tree, struct cell *c, struct judgement *j)
 {
-    struct cell_tree *tree = &s->tree;
     const double fields = (double)tree->plane->fields, outer = (double)j->nodes[OUTER],
                  inner = (double)j->nodes[INNER];
     const double sum_ns = fields * inner * (0.15 + 0.5 * outer / (double)c->count[INNER]);
-    const double cost = NODE_COST * outer * inner +
-                        (j->missed * s->rival_share + sum_ns / j->point_ns) * cell_count_points(c);
-    if (cost <= find_lesser(COST_SHARE_MAX, s->rival_share) * cell_count_points(c) &&
-        outer <= CELL_NODES_MAX && inner <= CELL_NODES_MAX &&
+    const double cost =
+        NODE_COST * outer * inner + (j->missed + sum_ns / j->point_ns) * cell_count_points(c);
+    if (cost <= COST_SHARE_MAX * cell_count_points(c) && outer <= CELL_NODES_MAX &&
+        inner <= CELL_NODES_MAX &&
         fields * outer * inner * (double)tree->plane->interleaved <= FIELD_NODES_MAX)
         j->cost = cost, c->fit = cell_fit_create(tree, c, j->nodes, j->truncation);
 }
@@ -119,12 +121,11 @@ static int judge(struct cell_plan *s, struct cell *c, struct judgement *j,
     double *target AUTO_FREE = mem_alloc(2 * p->fields, sizeof *target);
     double middle[2], point[MODEL_PARAMETERS_MAX];
     size_t steps;
-    *j = (struct judgement){.cost = s->rival_share * cell_count_points(c),
+    *j = (struct judgement){.cost = cell_count_points(c),
                             .effort = INFINITY,
+                            .density = 1,
                             .target = target,
                             .truncation = target + p->fields};
-    if (s->rival_share < 1 && j->cost < RIVAL_JUDGEMENTS * JUDGEMENT_COST)
-        return 0;
     for (size_t d = OUTER; d <= INNER; d++) {
         j->half[d] = (c->high[d] - c->low[d]) / 2;
         middle[d] = c->low[d] + j->half[d];
@@ -143,7 +144,7 @@ static int judge(struct cell_plan *s, struct cell *c, struct judgement *j,
     j->effort = JUDGEMENT_COST * find_greater(skipping, 1) + JUDGEMENT_NS / j->point_ns;
     for (size_t d = OUTER; d <= INNER; d++)
         count_nodes(s, c, j, d);
-    choose_kind(s, c, j);
+    choose_kind(&s->tree, c, j);
     j->direction = choose_direction(s, c, j);
     return 0;
 }
@@ -156,24 +157,36 @@ static bool may_gain_from_halves(const struct cell_plan *s, const struct cell *c
     return s->budget >= 2 * j->effort && c->count[j->direction] >= PLANE_SIDE_MIN &&
            j->cost >= SPLIT_JUDGEMENTS * j->effort &&
            (j->missed * cell_count_points(c) > 4 * j->effort ||
-            j->cost >= find_lesser(GOOD_SHARE, s->rival_share) * cell_count_points(c));
+            j->cost >= GOOD_SHARE * cell_count_points(c));
+}
+
+/* The fringes of a long span need equally dense nodes in all parts. */
+static bool gives_up(struct cell_plan *s, const struct judgement *j, double parent_density)
+{
+    const bool is_hopeless = NODE_COST * j->density > s->rival_share && j->density < INFINITY &&
+                             j->density > THINNING_SHARE * parent_density;
+    if (s->rival_share == 1 || (s->rival_budget >= 2 * j->effort && !is_hopeless))
+        return false;
+    s->has_given_up = true;
+    return true;
 }
 
 /* Adds the cell's cost to *cost. The first half may use only half of the remaining budget. */
-static int plan_cell(struct cell_plan *s, struct cell *c, double *cost,
+static int plan_cell(struct cell_plan *s, struct cell *c, double parent_density, double *cost,
                      const struct progress *progress)
 {
     struct judgement j;
     double halves = 0;
     if (judge(s, c, &j, progress) != 0)
         return -1;
-    s->budget -= j.effort < INFINITY ? j.effort : JUDGEMENT_COST;
-    if (may_gain_from_halves(s, c, &j))
+    const double effort = j.effort < INFINITY ? j.effort : JUDGEMENT_COST;
+    s->budget -= effort, s->rival_budget -= effort;
+    if (may_gain_from_halves(s, c, &j) && !gives_up(s, &j, parent_density))
         cell_tree_split(&s->tree, c, j.direction, divide_up(c->count[j.direction], 2));
     for (size_t k = 0; c->part != NULL && k < 2; k++) {
         const double kept = k == 0 ? s->budget / 2 : 0;
         s->budget -= kept;
-        if (plan_cell(s, &c->part[k], &halves, progress) != 0)
+        if (plan_cell(s, &c->part[k], j.density, &halves, progress) != 0)
             return -1;
         s->budget += kept;
     }
@@ -187,10 +200,9 @@ int cell_plan_decide(void *plan, struct cell *root, const struct progress *progr
 {
     struct cell_plan *s = plan;
     double cost = 0;
-    s->budget = find_lesser(find_lesser(BUDGET_SHARE, RIVAL_BUDGET_SHARE * s->rival_share) *
-                                cell_count_points(root),
-                            BUDGET_MAX);
-    const int status = plan_cell(s, root, &cost, progress);
+    s->budget = find_lesser(BUDGET_SHARE * cell_count_points(root), BUDGET_MAX);
+    s->rival_budget = RIVAL_BUDGET_SHARE * s->rival_share * cell_count_points(root);
+    const int status = plan_cell(s, root, INFINITY, &cost, progress);
     s->share = cost / cell_count_points(root);
     return status;
 }

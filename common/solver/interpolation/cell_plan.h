@@ -12,9 +12,11 @@ struct cell_plan {
     struct cell_tree tree; /* its fits are those of cell_fit.h */
     struct node_solver solver;
     struct majorant *majorant;
-    double share;       /* the cost of the latest plane, over that of integrating its points */
-    double rival_share; /* the cost of a point that is not interpolated */
+    double share; /* the cost of the latest plane, over that of integrating its points */
     double budget;
+    double rival_share;  /* below 1 only in a forecast; see interpolant.h */
+    double rival_budget; /* what is left of the judgements that the rival allows */
+    bool has_given_up;   /* the rival has prevented a halving */
 };
 
 /* The `decide` of the tree, whose owner is the plan. */

@@ -50,11 +50,6 @@ void interpolant_destroy(struct interpolant *s)
     mem_free(s);
 }
 
-void interpolant_set_rival(struct interpolant *s, double share)
-{
-    s->cells.rival_share = share;
-}
-
 static bool has_enough_digits(struct interpolant *s, const struct point_table *t, size_t k)
 {
     if (s->check == NULL)
@@ -133,15 +128,29 @@ int interpolant_solve(struct interpolant *s, struct point_solver next, struct po
     return point_subset_solve(next, points, misses, &rest);
 }
 
-double interpolant_forecast_share(const struct model_problem *problem, double rival_share)
+int interpolant_forecast(struct interpolant *s, double rival_share,
+                         struct interpolant_forecast *out, const struct progress *progress)
+{
+    *out = (struct interpolant_forecast){.share = 1, .is_final = true};
+    if (s == NULL)
+        return 0;
+    const struct plane_place place = plane_locate_middle(&s->plane);
+    s->cells.rival_share = rival_share, s->cells.has_given_up = false;
+    const bool is_stopped = cell_tree_find(&s->cells.tree, &place, progress) == NULL;
+    *out = (struct interpolant_forecast){
+        s->cells.share, (double)s->plane.count[OUTER] * (double)s->plane.count[INNER],
+        !s->cells.has_given_up};
+    s->cells.rival_share = 1;
+    if (!out->is_final)
+        cell_tree_clear(&s->cells.tree);
+    return is_stopped ? -1 : 0;
+}
+
+double interpolant_forecast_share(const struct model_problem *problem)
 {
     struct interpolant *s = interpolant_create(problem, NULL, isa_default());
-    if (s == NULL)
-        return rival_share;
-    interpolant_set_rival(s, rival_share);
-    const struct plane_place place = plane_locate_middle(&s->plane);
-    cell_tree_find(&s->cells.tree, &place, &(struct progress){0});
-    const double share = s->cells.share;
+    struct interpolant_forecast forecast;
+    (void)interpolant_forecast(s, 1, &forecast, &(struct progress){}); /* nothing can stop it */
     interpolant_destroy(s);
-    return share;
+    return forecast.share;
 }

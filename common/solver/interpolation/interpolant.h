@@ -17,16 +17,26 @@ struct interpolant *interpolant_create(const struct model_problem *problem,
                                        struct node_store *store, enum isa isa);
 void interpolant_destroy(struct interpolant *s);
 
-/* Lets the points that it passes on cost this share of an integrated point, instead of 1. */
-void interpolant_set_rival(struct interpolant *s, double share);
-
 /* Fills in the points of the grid that it can interpolate, and passes the others to `next`. */
 int interpolant_solve(struct interpolant *s, struct point_solver next, struct point_table *points,
                       const struct progress *progress);
 
 /* Plans the plane in the middle of the grid. Returns the expected cost of its points over that of
- * integrating them, which is the rival's share if none is interpolated. It depends on the problem
- * alone. */
-double interpolant_forecast_share(const struct model_problem *problem, double rival_share);
+ * integrating them, which is 1 if none is interpolated. It depends on the problem alone. */
+double interpolant_forecast_share(const struct model_problem *problem);
+
+struct interpolant_forecast {
+    double share;  /* as above */
+    double points; /* of the plane */
+    bool is_final; /* no further halving would be tried, whatever the rival */
+};
+
+/* The same in competition with a method that costs `rival_share`, at most 1. It gives up halving
+ * once it is unlikely to win; with 0, it never halves. It keeps a final plan for the points, and
+ * must not be called again after that. `s` may be NULL. Returns -1 if the progress callback stopped
+ * it. */
+[[nodiscard]] int interpolant_forecast(struct interpolant *s, double rival_share,
+                                       struct interpolant_forecast *out,
+                                       const struct progress *progress);
 
 #endif

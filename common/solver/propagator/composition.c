@@ -32,6 +32,7 @@ struct composition {
     struct cell_maps *maps; /* these describe the present run */
     const struct run *run;
     uint32_t lanes;
+    bool is_full; /* all lanes have points, and these are consecutive */
 };
 
 struct composition *composition_create(const struct linear_system *s, const struct model *m)
@@ -87,19 +88,36 @@ void composition_begin(struct composition *c, struct point_table *t)
 /* ---- the records ---- */
 
 /* A lane without a point copies another, because zeros would slow the arithmetic by underflow. */
+static void load_row(const struct composition *c, const double *from, struct row *to)
+{
+    const uint32_t *point = c->run->point;
+    if (c->is_full)
+        memcpy(to, from + point[0], sizeof *to);
+    for (size_t lane = 0; !c->is_full && lane < ROW_LANES; lane++)
+        to->lane[lane] =
+            from[point[(c->lanes >> lane & 1) != 0 ? lane : (size_t)__builtin_ctz(c->lanes)]];
+}
+
+static void store_row(const struct composition *c, const struct row *from, double *to,
+                      size_t stride)
+{
+    if (c->is_full && stride == 1)
+        memcpy(to + c->run->point[0], from, sizeof *from);
+    else
+        FOR_EACH_LANE (lane, c->lanes)
+            to[c->run->point[lane] * stride] = from->lane[lane];
+}
+
 static void start_run(struct composition *c)
 {
     const size_t n = c->system->n, count = c->table->count;
     const double *initial = (void *)c->initial.data;
-    for (size_t lane = 0; lane < ROW_LANES; lane++) {
-        const size_t point =
-            c->run->point[(c->lanes >> lane & 1) != 0 ? lane : (size_t)__builtin_ctz(c->lanes)];
-        for (size_t i = 0; i < n; i++) {
-            c->state.x[i].lane[lane] = initial[i * count + point];
-            c->state_error[i].lane[lane] = initial[(n + i) * count + point];
-            c->state_peak[i].lane[lane] = fabs(c->state.x[i].lane[lane]);
-        }
+    for (size_t i = 0; i < n; i++) {
+        load_row(c, initial + i * count, &c->state.x[i]);
+        load_row(c, initial + (n + i) * count, &c->state_error[i]);
+        c->state_peak[i] = c->zero;
     }
+    c->maps->kernel->raise_peaks(c->state.x, n, c->state_peak);
     c->maps->kernel->start(&c->state, c->state_error);
     c->error_maps = c->state.maps;
     for (struct signal_lanes *s = c->signal; s < c->signal + c->system->signal_count; s++)
@@ -159,11 +177,8 @@ static void store_value(struct composition *c, size_t signal, size_t index)
     const size_t length = c->table->model->observable[j].length;
     struct signal_lanes *own = &c->signal[signal];
     const struct observed to = c->table->observed[j];
-    FOR_EACH_LANE(lane, c->lanes)
-    {
-        const size_t at = c->run->point[lane] * length + index;
-        to.value[at] = own->value.lane[lane], to.error[at] = own->error.lane[lane];
-    }
+    store_row(c, &own->value, to.value + index, length);
+    store_row(c, &own->error, to.error + index, length);
     c->maps->kernel->judge(&own->value, &own->error, c->table->model->tolerance, &own->verdict);
 }
 
@@ -219,8 +234,7 @@ static void finish_signals(struct composition *c)
         if (s->signal[k].use != SIGNAL_VALUES)
             store_value(c, k, 0);
     for (size_t j = 0; j < c->table->model->observable_count; j++)
-        FOR_EACH_LANE(lane, c->table->model->observable[j].kind == OBSERVE_END ? c->lanes : 0)
-        {
+        FOR_EACH_LANE (lane, c->table->model->observable[j].kind == OBSERVE_END ? c->lanes : 0) {
             c->table->observed[j].value[c->run->point[lane]] = c->maps->final_time[0];
             c->table->observed[j].error[c->run->point[lane]] = c->maps->final_time[1];
         }
@@ -247,12 +261,11 @@ static uint32_t select_accurate(struct composition *c)
     uint32_t accurate = c->lanes, small = 0;
     for (size_t k = 0; k < c->system->signal_count; k++)
         accurate &= ~c->signal[k].verdict.undefined, small |= c->signal[k].verdict.small;
-    FOR_EACH_LANE(lane, accurate)
-    {
+    FOR_EACH_LANE (lane, accurate & small) {
         bool holds = true;
         for (size_t k = 0; holds && k < c->system->signal_count; k++)
             holds = meets_tolerance(c, k, lane);
-        if (holds && (small >> lane & 1) != 0)
+        if (holds)
             holds = output_check_point(c->check, c->table, c->run->point[lane]) == OUTPUTS_ACCURATE;
         accurate &= ~((uint32_t)!holds << lane);
     }
@@ -263,6 +276,7 @@ uint32_t composition_run(struct composition *c, struct cell_maps *maps, const st
                          uint32_t lanes)
 {
     c->maps = maps, c->run = run, c->lanes = lanes;
+    c->is_full = lanes == UINT32_MAX && run->is_consecutive;
     cell_maps_select(maps, run, c->basis);
     start_run(c);
     for (struct map_item *item = maps->item; item < maps->item + maps->count; item++)

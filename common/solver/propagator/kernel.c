@@ -33,15 +33,14 @@ INLINE void multiply_tile(double *out, const double *a, const double *b,
 {
     vector sum[GROUP][GROUP] = {};
     for (size_t k = 0; k < s->depth; k++, a += s->a_stride, b += s->b_stride)
-        FOR_FEW(v, vectors)
-        {
+        FOR_FEW (v, vectors) {
             const vector factor = load_loosely(b + v * WIDTH);
-            FOR_FEW(i, rows)
-            sum[i][v] += a[i * s->a_row_stride] * factor;
+            FOR_FEW (i, rows)
+                sum[i][v] += a[i * s->a_row_stride] * factor;
         }
-    FOR_FEW(i, rows)
-    FOR_FEW(v, vectors)
-    *(loose *)(void *)(out + i * s->out_stride + v * WIDTH) = sum[i][v];
+    FOR_FEW (i, rows)
+        FOR_FEW (v, vectors)
+            *(loose *)(void *)(out + i * s->out_stride + v * WIDTH) = sum[i][v];
 }
 
 INLINE void multiply_strip(double *out, const double *a, const double *b,
@@ -111,14 +110,16 @@ INLINE size_t extend_row(const struct lane_step *s, size_t e, size_t i, size_t j
         const struct row *a = s->coefficient + e * STEP_SAMPLES;
         if (c < system->n)
             for (size_t l = terms < k + 1 ? terms : k + 1; l-- > 0;)
-                FOR_FEW(v, GROUP)
-        sum[v] +=
-            get(a + l, at + v * WIDTH) * get(column + c * SERIES_TERMS_MAX + k - l, at + v * WIDTH);
-        else if (j == c && k < terms) FOR_FEW(v, GROUP) sum[v] += get(a + k, at + v * WIDTH);
+                FOR_FEW (v, GROUP)
+                    sum[v] += get(a + l, at + v * WIDTH) *
+                              get(column + c * SERIES_TERMS_MAX + k - l, at + v * WIDTH);
+        else if (j == c && k < terms)
+            FOR_FEW (v, GROUP)
+                sum[v] += get(a + k, at + v * WIDTH);
     }
     const double share = 1 / (double)(k + 1);
-    FOR_FEW(v, GROUP)
-    put(column + i * SERIES_TERMS_MAX + k + 1, at + v * WIDTH, share * sum[v]);
+    FOR_FEW (v, GROUP)
+        put(column + i * SERIES_TERMS_MAX + k + 1, at + v * WIDTH, share * sum[v]);
     return e;
 }
 
@@ -140,13 +141,11 @@ static void sum_ends(const struct row *series, size_t terms, struct row *before,
     FOR_GROUPS (at) {
         vector even[GROUP] = {}, odd[GROUP] = {};
         for (size_t k = (terms - 1) & ~(size_t)1; k < terms; k -= 2)
-            FOR_FEW(v, GROUP)
-            {
+            FOR_FEW (v, GROUP) {
                 even[v] += get(series + k, at + v * WIDTH);
                 odd[v] += k + 1 < terms ? get(series + k + 1, at + v * WIDTH) : all(0);
             }
-        FOR_FEW(v, GROUP)
-        {
+        FOR_FEW (v, GROUP) {
             put(before, at + v * WIDTH, even[v] - odd[v]);
             put(after, at + v * WIDTH, even[v] + odd[v]);
         }
@@ -187,10 +186,11 @@ INLINE void sum_products(struct row *out, const struct row *a, size_t a_stride, 
     FOR_GROUPS (at) {
         vector sum[GROUP] = {};
         for (size_t k = 0; k < count; k++)
-            FOR_FEW(v, GROUP)
-        sum[v] += get(a + k * a_stride, at + v * WIDTH) * get(b + k * b_stride, at + v * WIDTH);
-        FOR_FEW(v, GROUP)
-        put(out, at + v * WIDTH, last != nullptr ? sum[v] + get(last, at + v * WIDTH) : sum[v]);
+            FOR_FEW (v, GROUP)
+                sum[v] +=
+                    get(a + k * a_stride, at + v * WIDTH) * get(b + k * b_stride, at + v * WIDTH);
+        FOR_FEW (v, GROUP)
+            put(out, at + v * WIDTH, last != nullptr ? sum[v] + get(last, at + v * WIDTH) : sum[v]);
     }
 }
 
@@ -222,10 +222,10 @@ INLINE void evaluate_series(struct row *out, const struct row *series, size_t te
     FOR_GROUPS (at) {
         vector sum[GROUP] = {};
         for (size_t k = terms; k-- > 0;)
-            FOR_FEW(v, GROUP)
-        sum[v] = sum[v] * tau + get(series + k, at + v * WIDTH);
-        FOR_FEW(v, GROUP)
-        put(out, at + v * WIDTH, sum[v]);
+            FOR_FEW (v, GROUP)
+                sum[v] = sum[v] * tau + get(series + k, at + v * WIDTH);
+        FOR_FEW (v, GROUP)
+            put(out, at + v * WIDTH, sum[v]);
     }
 }
 
@@ -344,8 +344,8 @@ INLINE void apply_map(const struct carried_state *s, const struct lane_map *map,
                       size_t at, vector *error)
 {
     vector x[LINEAR_STATES_MAX];
-    FOR_FEW(j, n)
-    x[j] = get(s->x + j, at);
+    FOR_FEW (j, n)
+        x[j] = get(s->x + j, at);
     for (size_t i = 0; i < n; i++) {
         const double *entry_error = map->error + i * (n + 1);
         vector sum = s->is_whole ? get(map->entry[i * (n + 1) + n], at) : all(0);
@@ -509,8 +509,8 @@ INLINE vector add_outline_term(const struct lane_features *z, const struct row *
     vector c = get(factor + l * z->count, at) * get(z->value, at);
     for (size_t f = 1; f < z->count; f++)
         c += get(factor + l * z->count + f, at) * get(z->value + f, at);
-    FOR_FEW(k, SIDE_SAMPLES + 1)
-    sum[k] += basis[k] * c;
+    FOR_FEW (k, SIDE_SAMPLES + 1)
+        sum[k] += basis[k] * c;
     return (double)(l * l * (l * l - 1)) * absolute(c);
 }
 
@@ -520,11 +520,11 @@ static void enclose_peak(const struct lane_features *z, const struct row *factor
                          bool is_modulus, const struct peak_bounds *b)
 {
     double basis[SIGNAL_SAMPLES_MAX][SIDE_SAMPLES + 1];
-    FOR_FEW(k, SIDE_SAMPLES + 1)
-    basis[0][k] = 1, basis[1][k] = (double)k / SIDE_SAMPLES;
+    FOR_FEW (k, SIDE_SAMPLES + 1)
+        basis[0][k] = 1, basis[1][k] = (double)k / SIDE_SAMPLES;
     for (size_t l = 2; l < terms; l++)
-        FOR_FEW(k, SIDE_SAMPLES + 1)
-    basis[l][k] = 2 * basis[1][k] * basis[l - 1][k] - basis[l - 2][k];
+        FOR_FEW (k, SIDE_SAMPLES + 1)
+            basis[l][k] = 2 * basis[1][k] * basis[l - 1][k] - basis[l - 2][k];
     FOR_LANES (at) {
         vector even[SIDE_SAMPLES + 1] = {}, odd[SIDE_SAMPLES + 1] = {}, curvature = {};
         for (size_t l = 0; l < terms; l += 2) {
@@ -533,9 +533,9 @@ static void enclose_peak(const struct lane_features *z, const struct row *factor
                 curvature += add_outline_term(z, factor, l + 1, basis[l + 1], odd, at);
         }
         vector most = is_modulus ? absolute(even[0]) : even[0];
-        FOR_FEW(k, SIDE_SAMPLES)
-        most =
-            larger((is_modulus ? absolute(even[k + 1]) : even[k + 1]) + absolute(odd[k + 1]), most);
+        FOR_FEW (k, SIDE_SAMPLES)
+            most = larger((is_modulus ? absolute(even[k + 1]) : even[k + 1]) + absolute(odd[k + 1]),
+                          most);
         const vector rise = curvature * (1.0 / (24 * SIDE_SAMPLES * SIDE_SAMPLES));
         put(b->upper, at, smaller(most + rise + get(b->error, at), get(b->piece, at)));
         put(b->lower, at, larger(most - get(b->error, at), get(b->lower, at)));

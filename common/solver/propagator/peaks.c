@@ -89,8 +89,7 @@ static void outline_piece(struct search *s, size_t piece)
         return;
     own->is_outlined = true;
     bound_piece(s, piece, &error);
-    FOR_ARCS(k, s, piece)
-    {
+    FOR_ARCS (k, s, piece) {
         struct map_item *outline = &s->run->maps->arc[k].outline;
         cell_maps_evaluate(s->run->maps, outline, s->run->basis, s->run->room);
         s->kernel->enclose_peak(
@@ -174,19 +173,18 @@ static void unwrap_peak(const struct linear_signal *signal, double peak, double 
 static void search_piece(struct search *s, size_t piece, struct row *value, struct row *high)
 {
     bool has_features = false;
-    FOR_ARCS(k, s, piece)
-    FOR_EACH_LANE(lane, find_reaching(s, &s->peaks->step[k]))
-    {
-        double error;
-        if (!has_features)
-            load_features(s, piece);
-        has_features = true;
-        const double peak = search_arc(s->run, &s->run->maps->arc[k].arc, lane, s->z,
-                                       s->signal->is_modulus, &error);
-        value->lane[lane] = find_greater(peak, value->lane[lane]);
-        s->lower.lane[lane] = find_greater(peak - error, s->lower.lane[lane]);
-        high->lane[lane] = find_greater(spread_limit(peak + error, INFINITY), high->lane[lane]);
-    }
+    FOR_ARCS (k, s, piece)
+        FOR_EACH_LANE (lane, find_reaching(s, &s->peaks->step[k])) {
+            double error;
+            if (!has_features)
+                load_features(s, piece);
+            has_features = true;
+            const double peak = search_arc(s->run, &s->run->maps->arc[k].arc, lane, s->z,
+                                           s->signal->is_modulus, &error);
+            value->lane[lane] = find_greater(peak, value->lane[lane]);
+            s->lower.lane[lane] = find_greater(peak - error, s->lower.lane[lane]);
+            high->lane[lane] = find_greater(spread_limit(peak + error, INFINITY), high->lane[lane]);
+        }
 }
 
 void peaks_find(struct peaks *p, const struct peak_run *run, size_t signal,

@@ -278,6 +278,17 @@ static int decide_cell(void *plan, struct cell *c, const struct progress *progre
 
 /* ---- the plan ---- */
 
+double map_plan_bound_share(const struct model_problem *problem, const struct linear_system *system,
+                            struct point_effort integration)
+{
+    double points = 1;
+    for (size_t j = 0; j < problem->model->parameter_count; j++)
+        if ((system->ignored >> j & 1) != 0 || j == system->axis[OUTER] || j == system->axis[INNER])
+            points *= (double)problem->axis[j].count;
+    const double share = 2 * STEP_NS * integration.steps / (points * integration.ns);
+    return share <= SHARE_MAX ? share : 1;
+}
+
 struct map_plan *map_plan_create(const struct model_problem *problem, struct linear_system *system,
                                  struct node_store *store, enum isa isa)
 {

@@ -2,16 +2,12 @@
 #define COMMON_SOLVER_PROPAGATOR_PLAN_H
 
 #include "common/solver/interpolation/node_store.h"
+#include "common/solver/propagator/choice.h"
 #include "common/solver/propagator/pieces.h"
 
 /* Decides the cells of the planes of two axes: whether each gets maps, is halved, or is left to an
  * integrator. All times are estimates from the job, so every machine decides alike. One thread's
  * workspace; transparent. It must not move. */
-
-/* What an integrated point costs. */
-struct point_effort {
-    double steps, ns;
-};
 
 struct map_plan {
     struct linear_system *system;
@@ -26,6 +22,10 @@ struct map_plan {
     bool is_forecast;   /* no maps are built */
     double share;       /* of the latest cell */
 };
+
+/* Returns a quick lower estimate of the share that map_plan_forecast would write. */
+double map_plan_bound_share(const struct model_problem *problem, const struct linear_system *system,
+                            struct point_effort integration);
 
 /* Takes the system, and borrows the problem and the store. Returns owned, or NULL if the planes are
  * too many or have no course. */

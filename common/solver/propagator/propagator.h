@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_PROPAGATOR_PROPAGATOR_H
 
 #include "common/solver/interpolation/node_store.h"
+#include "common/solver/propagator/choice.h"
 
 /* Solves a chart of a linear system by composing the transition maps of short pieces of time, each
  * of which is a polynomial in one or two axes. README.md describes the method and derives its
@@ -11,22 +12,11 @@
 
 struct propagator;
 
-struct propagator_request {
-    const struct model_problem *problem;
-    struct node_store *store;
-    enum isa isa;
-    struct point_solver integrator; /* for a few trial points */
-    double share_max;               /* of the cost of integrating a point, at most 1 */
-};
-
-/* Writes *out, owned, or NULL if the problem is no such chart or maps would not save time. Borrows
- * the problem and the store. Returns -1 if the progress callback stopped it. */
-[[nodiscard]] int propagator_create(const struct propagator_request *r, struct propagator **out,
-                                    const struct progress *progress);
+/* The share of the choice must be below 1. Borrows the problem and the store; returns owned. */
+struct propagator *propagator_create(const struct model_problem *problem,
+                                     const struct map_choice *choice, struct node_store *store,
+                                     enum isa isa);
 void propagator_destroy(struct propagator *p);
-
-/* Returns the expected cost of a point over that of integrating it. */
-double propagator_get_share(const struct propagator *p);
 
 /* Computes the observables of the trajectory at those points of the grid where they meet the
  * tolerance, and passes the other points to `next`. */

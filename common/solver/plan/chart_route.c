@@ -1,0 +1,124 @@
+/* See chart_route.h. Costs are shares of the cost of integrating every point. */
+#include "common/solver/plan/chart_route.h"
+
+#include <math.h>
+#include <stdatomic.h>
+
+/* Maps are not even planned if the undivided plane can be interpolated for this share, plus the
+ * cost of integrating so many points. */
+constexpr double MAP_SHARE_MIN = 0.02;
+constexpr double MAP_SETUP_POINTS = 1000;
+/* The estimates of interpolation are the more cautious ones, by about this factor. */
+constexpr double MAP_HANDICAP = 2.5;
+
+struct chart_choice {
+    struct map_choice maps; /* its share is 1 unless they are chosen */
+    double share;           /* NaN if it has been of no use to plan the interpolation */
+};
+
+struct chart_plan {
+    struct node_store *nodes, *records;
+    atomic_bool is_claimed, is_chosen;
+    struct chart_choice choice;
+};
+
+struct chart_plan *chart_plan_create(void)
+{
+    struct chart_plan *plan = mem_alloc(1, sizeof *plan);
+    plan->nodes = node_store_create();
+    plan->records = node_store_create();
+    return plan;
+}
+
+void chart_plan_destroy(struct chart_plan *plan)
+{
+    node_store_destroy(plan->nodes);
+    node_store_destroy(plan->records);
+    mem_free(plan);
+}
+
+struct node_store *chart_plan_get_nodes(struct chart_plan *plan)
+{
+    return plan->nodes;
+}
+
+static int compare_methods(const struct chart_request *r, struct interpolant *interpolant,
+                           struct chart_choice *out, const struct progress *progress)
+{
+    struct interpolant_forecast own;
+    if (interpolant_forecast(interpolant, 0, &own, progress) != 0)
+        return -1;
+    *out = (struct chart_choice){{.share = 1}, own.share};
+    if (own.share < 1 && own.share <= MAP_SHARE_MIN + MAP_SETUP_POINTS / own.points)
+        return 0;
+    struct map_choice maps;
+    if (map_choice_make(&r->maps, &maps, progress) != 0)
+        return -1;
+    if (maps.share == 1) {
+        out->share = own.is_final ? own.share : (double)NAN;
+        return 0;
+    }
+    const double rival = fmin(MAP_HANDICAP * maps.share, (1 + maps.share) / 2);
+    if (own.share >= rival && !own.is_final &&
+        interpolant_forecast(interpolant, rival, &own, progress) != 0)
+        return -1;
+    out->share = own.share;
+    if (own.share >= rival)
+        *out = (struct chart_choice){maps, maps.share};
+    return 0;
+}
+
+/* Threads that arrive together all make the same choice, because none may wait for another. */
+static void keep_choice(struct chart_plan *plan, const struct chart_choice *choice)
+{
+    if (!atomic_exchange(&plan->is_claimed, true)) {
+        plan->choice = *choice;
+        atomic_store(&plan->is_chosen, true);
+    }
+}
+
+/* Creates the interpolant if it is chosen. It keeps the cells that the comparison has planned. */
+static int choose(struct chart_route *route, const struct chart_request *r,
+                  struct chart_choice *out, const struct progress *progress)
+{
+    const bool is_chosen = atomic_load(&r->plan->is_chosen);
+    *out = is_chosen ? r->plan->choice : (struct chart_choice){{.share = 1}, 1};
+    if (r->may_interpolate && out->maps.share == 1)
+        route->interpolant = interpolant_create(r->maps.problem, r->plan->nodes, r->maps.isa);
+    const int status = is_chosen ? 0 : compare_methods(r, route->interpolant, out, progress);
+    if (status == 0)
+        keep_choice(r->plan, out);
+    if (status != 0 || out->maps.share < 1) {
+        interpolant_destroy(route->interpolant);
+        route->interpolant = nullptr;
+    }
+    return status;
+}
+
+int chart_route_init(struct chart_route *route, const struct chart_request *r,
+                     const struct progress *progress)
+{
+    struct chart_choice choice;
+    if (choose(route, r, &choice, progress) != 0)
+        return -1;
+    if (choice.maps.share < 1)
+        route->propagator =
+            propagator_create(r->maps.problem, &choice.maps, r->plan->records, r->maps.isa);
+    return 0;
+}
+
+void chart_route_fini(struct chart_route *route)
+{
+    interpolant_destroy(route->interpolant);
+    propagator_destroy(route->propagator);
+}
+
+double chart_route_forecast(const struct chart_request *r, bool *uses_maps)
+{
+    struct chart_route route = {};
+    struct chart_choice choice;
+    (void)choose(&route, r, &choice, &(struct progress){}); /* nothing can stop it */
+    chart_route_fini(&route);
+    *uses_maps = choice.maps.share < 1;
+    return isnan(choice.share) ? interpolant_forecast_share(r->maps.problem) : choice.share;
+}

@@ -1,0 +1,42 @@
+#ifndef COMMON_SOLVER_PLAN_CHART_ROUTE_H
+#define COMMON_SOLVER_PLAN_CHART_ROUTE_H
+
+#include "common/solver/interpolation/interpolant.h"
+#include "common/solver/propagator/propagator.h"
+
+/* Chooses between the two methods for a chart of a linear system: interpolating its results, or
+ * composing transition maps. The choice depends on the problem alone. It is made when it is first
+ * needed, and then kept for all threads. */
+
+/* What the threads share. Thread-safe. */
+struct chart_plan;
+
+/* Returns owned. */
+struct chart_plan *chart_plan_create(void);
+void chart_plan_destroy(struct chart_plan *plan);
+
+/* Borrows the store in which any method may keep the nodes of its interpolation. */
+struct node_store *chart_plan_get_nodes(struct chart_plan *plan);
+
+struct chart_request {
+    struct chart_plan *plan;
+    struct map_request maps;
+    bool may_interpolate;
+};
+
+/* One thread's workspace. At most one member is not NULL. Zeros are valid. */
+struct chart_route {
+    struct interpolant *interpolant;
+    struct propagator *propagator;
+};
+
+/* Returns -1 if the progress callback stopped it. The route is then unchanged. */
+[[nodiscard]] int chart_route_init(struct chart_route *route, const struct chart_request *r,
+                                   const struct progress *progress);
+void chart_route_fini(struct chart_route *route);
+
+/* Returns the cost of a point in the middle of the grid over that of integrating it, and writes
+ * whether it comes from maps. */
+double chart_route_forecast(const struct chart_request *r, bool *uses_maps);
+
+#endif
