@@ -49,6 +49,12 @@ class Limits(House):
         subprocess.run([*limit, f"--nproc={resource.getrlimit(resource.RLIMIT_NPROC)[0]}:"], check=True, **self.user)
         self.client("results", job)
 
+    def test_too_few_open_files_for_the_outputs(self) -> None:
+        self.start("prlimit", "--nofile=100:100", program("hillsweep-broker"), "--listen", self.endpoint, "--data", "data")
+        job = {"equations": "x' = -k*x", "start": {"x": 1}, "t": 1, "grid": {"k": [1, 2]},
+               "output": {f"F{n}": f"{n}*x(1)" for n in range(60)}}
+        self.assertIn("ulimit -Hn", self.client("submit", self.write_job(job), code=11).stderr)
+
     def test_no_home(self) -> None:
         broker = [self.copy("hillsweep-broker"), "--listen", self.endpoint]
         p = subprocess.run(broker, **self.somebody, timeout=60 * SLOW)

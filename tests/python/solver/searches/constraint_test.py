@@ -451,6 +451,9 @@ class Refusals(unittest.TestCase):
         for size, power in (257, 1), (129, 2):
             equations = ["x[j]' = -z[j]", f"0 = z[j]^{power} - x[j]"]
             self.refuse("equations", "at most 256", equations, index={"j": size}, output="x[0](2)")
+        # Reading stops at the limit, before the unknown name.
+        unread = ["0 = z[j] - x[j]", "x[j]' = -z[j] + missing"]
+        self.refuse("equations", "at most 256", unread, index={"j": 300}, output="x[0](2)")
 
     def test_a_higher_index(self) -> None:
         start = {"x": 1, "y": 0, "x'": 0, "y'": 0, "f": 0}
