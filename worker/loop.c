@@ -93,6 +93,11 @@ static void report_waiting(struct loop *l)
     if (l->heard || l->waiting_reported || now_ms(l) < l->start_ms + REPORT_WAITING_MS)
         return;
     l->waiting_reported = true;
+    if (connector_is_accepted(l->connector)) {
+        log_info("the broker at %s accepts connections but does not answer yet; it may be busy",
+                 l->config->endpoint);
+        return;
+    }
     struct err why = {0};
     err_set(&why, ERR_UNREACHABLE, "no broker answers at %s yet; the worker keeps trying",
             l->config->endpoint);
@@ -377,6 +382,8 @@ static int open_connector(struct loop *l, void *zmq, struct err *err)
     int rc = key_for(to, l->config->keys, ROLE_WORKER, &key, &have, err);
     if (rc == 0)
         rc = connector_open(zmq, to, have ? &key : NULL, &l->connector, err);
+    if (rc == 0)
+        connector_give_way(l->connector);
     key_wipe(&key);
     return rc;
 }

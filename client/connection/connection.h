@@ -35,6 +35,9 @@ void connection_mark_library(struct connection *connection);
 [[nodiscard]] int connection_move(struct connection *connection, const char *endpoint,
                                   struct err *err);
 
+/* A broker that accepts the connection but has not answered yet gets 30 s more, because thousands
+ * of workers may be ahead in its queue. connection_set_connect revokes this. */
+void connection_allow_queueing(struct connection *connection);
 void connection_set_connect(struct connection *connection, int64_t ms);
 /* From now on a broker that is away is waited for until then (monotonic), or for ever: its machine
  * may be being started again. */

@@ -20,6 +20,10 @@ struct connection {
     int64_t connect_ms;
     int64_t until_ms;   /* how long a broker that is away is waited for; 0: not for long */
     int64_t strange_ms; /* since when the broker looks like another one; 0: it does not */
+    bool is_patient;     /* see connection_allow_queueing */
+    int64_t accepted_ms; /* since when the address has accepted the connection; 0: it has not */
+    int64_t busy_ms;     /* when that had last lasted long enough to indicate a busy broker; or 0 */
+    int64_t queued_ms;   /* since when a deadline has been extended for it; or 0 */
     bool met;           /* the broker has answered something */
     bool is_library;    /* see connection_mark_library */
     bool answered;      /* the last request */
@@ -42,7 +46,7 @@ struct connection {
 int64_t connection_later(int64_t now_ms, int64_t ms);
 int64_t
 connection_deadline(const struct connection *connection); /* of a request that is made now */
-[[nodiscard]] int connection_unreachable(const struct connection *connection, struct err *err);
+[[nodiscard]] int connection_unreachable(struct connection *connection, struct err *err);
 
 /* Sends, waiting for room until the deadline. */
 [[nodiscard]] int connection_transmit(struct connection *connection, const struct wire_msg *msg,

@@ -35,6 +35,8 @@ int session_link(struct session *s, struct connection **connection, struct err *
     if (rc == 0)
         rc = connection_open(config.broker, config.from, have ? &key : NULL, connect_ms, connection,
                              err);
+    if (rc == 0 && !args_has(s->args, "connect-timeout"))
+        connection_allow_queueing(*connection);
     key_wipe(&key);
     return rc;
 }

@@ -20,6 +20,10 @@ void connector_close(struct connector *d, int linger_ms);
 /* Gives up the connection for as long as `is_suspended` holds, and connects again afterwards. */
 void connector_suspend(struct connector *d, bool is_suspended);
 
+/* From now on, a handshake that times out is followed by a random pause of 15 to 45 s. Workers thus
+ * leave the queue of an overloaded broker to its clients. */
+void connector_give_way(struct connector *d);
+
 /* What stands between this program and the broker, from the socket's monitor. Libzmq gives a
  * connection up for good when the other side speaks another mechanism or refuses the key (this
  * tries again every second), and when it cannot read what comes, or has no memory for it (this
@@ -34,6 +38,9 @@ enum connector_view {
     CONNECTOR_NOWHERE   /* the host's name has no address; it is asked for again and again */
 };
 enum connector_view connector_look(struct connector *d, int64_t now_ms);
+/* Whether the address had accepted the connection when connector_look last looked. If no answer
+ * comes nevertheless, the broker is busy or suspended, rather than absent. */
+bool connector_is_accepted(const struct connector *d);
 /* Fills err with a sentence and advice for a view that is neither WAITING nor IN; returns -1. */
 int connector_explain(const struct connector *d, enum connector_view view, struct err *err);
 

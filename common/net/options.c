@@ -76,11 +76,12 @@ bool options_set_backlog(void *s)
     return set_int(s, ZMQ_BACKLOG, BACKLOG);
 }
 
-/* A peer does, and asks for no timer at the other end. */
-bool options_set_heartbeat(void *s)
+/* A peer does, and asks for no timer at the other end. Each ping costs the broker as much as a
+ * heartbeat, so they are as rare as rule 1.6 of the protocol allows. */
+bool options_set_peer_timers(void *s)
 {
-    return set_int(s, ZMQ_HEARTBEAT_IVL, 1000) && set_int(s, ZMQ_HEARTBEAT_TIMEOUT, 3000) &&
-           set_int(s, ZMQ_HEARTBEAT_TTL, 0);
+    return set_int(s, ZMQ_HEARTBEAT_IVL, 4000) && set_int(s, ZMQ_HEARTBEAT_TIMEOUT, 3000) &&
+           set_int(s, ZMQ_HEARTBEAT_TTL, 0) && set_int(s, ZMQ_HANDSHAKE_IVL, OPTIONS_QUEUE_MS);
 }
 
 static bool set_pair(void *s, const struct key *key)

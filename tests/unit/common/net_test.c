@@ -453,6 +453,35 @@ static void a_connection_that_libzmq_gives_up_is_made_again(void **state)
     zmq_ctx_term(context);
 }
 
+/* The clock is the caller's, so a handshake that the test cuts off seems to have timed out. */
+static void a_worker_pauses_after_a_handshake_has_timed_out(void **state)
+{
+    enum { WAITED_MS = 40000, PAUSE_MIN_MS = 15000, PAUSE_MAX_MS = 45000, QUIET_MS = 300 };
+    struct err err;
+    (void)state;
+    context = zmq_ctx_new();
+    struct pollfd knock = {listen_raw(), POLLIN, 0};
+    assert_int_equal(connector_open(context, endpoint, NULL, &opened, &err), 0);
+    connector_give_way(opened);
+    const int64_t start = now_ms(), end = start + LONG_MS;
+    while (!connector_is_accepted(opened) && now_ms() < end)
+        connector_look(opened, start), breathe();
+    assert_true(connector_is_accepted(opened));
+    close(accept(knock.fd, NULL, NULL));
+    while (connector_is_accepted(opened) && now_ms() < end)
+        connector_look(opened, start + WAITED_MS), breathe();
+    while (poll(&knock, 1, QUIET_MS) == 1 && now_ms() < end) /* an attempt that was under way */
+        close(accept(knock.fd, NULL, NULL));
+    assert_true(now_ms() < end);
+    connector_look(opened, start + WAITED_MS + PAUSE_MIN_MS - 1);
+    assert_int_equal(poll(&knock, 1, QUIET_MS), 0);
+    connector_look(opened, start + WAITED_MS + PAUSE_MAX_MS);
+    assert_int_equal(poll(&knock, 1, LONG_MS), 1);
+    leave();
+    zmq_ctx_term(context);
+    close(knock.fd);
+}
+
 /* A program that waits for its reader, as `hillsweep results 1 | less`, looks at nothing meanwhile,
  * and libzmq's thread has no room for what it tells of a broker that is away. */
 static void a_door_that_nobody_looked_at_closes(void **state)
@@ -531,6 +560,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(strangers_are_told_what_they_are, setup, teardown),
         cmocka_unit_test_setup_teardown(the_second_pin_opens_too, setup, teardown),
         cmocka_unit_test(a_connection_that_libzmq_gives_up_is_made_again),
+        cmocka_unit_test(a_worker_pauses_after_a_handshake_has_timed_out),
         cmocka_unit_test(a_door_that_nobody_looked_at_closes),
         cmocka_unit_test(a_door_that_lets_everybody_in_does_not_pass),
         cmocka_unit_test(a_door_without_a_handler_lets_nobody_in),
