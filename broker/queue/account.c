@@ -1,14 +1,17 @@
 /* See account.h. */
 #include "broker/queue/account.h"
 
+#include "broker/queue/piece.h"
+#include "broker/queue/speed.h"
+
 #include <math.h>
 
 enum {
     WORKER_SMOOTH_MS = 1000,
     THROUGHPUT_SMOOTH_MS = 3000,
-    SLOWNESS_RESULTS = 32, /* over which a worker's slowness is smoothed */
-    LEASE_RESULTS = 4,     /* over which a lease's cost per tile is smoothed */
-    ROUNDING_NS = 500,     /* workers round a tile's time down to whole microseconds */
+    RESULTS_SMOOTH_MS = 10000,
+    LEASE_RESULTS = 4, /* over which a lease's cost per tile is smoothed */
+    ROUNDING_NS = 500, /* workers round a tile's time down to whole microseconds */
 };
 
 /* A tile's first points may be its most expensive, so less progress than this counts as this. */
@@ -30,16 +33,18 @@ static void count_running(const struct queue *q, struct worker *w)
     w->running = w->is_suspended ? 0 : tiles < w->threads ? tiles : w->threads;
 }
 
+/* Shares count costs, so that a job does not pay for having tiles on a slow worker. */
 static void update_charges(struct queue *q, struct job_entry *j, struct lease *l, double used_ns)
 {
     double started_ns = lease_started_ns(l);
     double reserved_ns = l->ended ? 0 : l->pending * l->tile_ns - started_ns;
-    reserved_ns = reserved_ns > 0 ? reserved_ns : 0;
+    const double slowness = worker_slowness(worker_find(q, l->worker));
+    l->reserved_ns = reserved_ns > 0 ? reserved_ns : 0;
     j->cpu_ns += used_ns;
     j->is_served |= used_ns > 0;
-    share_note_recent(q, j, used_ns);
-    share_charge(q, j, used_ns, reserved_ns - l->reserved_ns);
-    l->reserved_ns = reserved_ns;
+    share_note_recent(q, j, used_ns / slowness);
+    share_charge(q, j, used_ns / slowness, l->reserved_ns / slowness - l->charged_ns);
+    l->charged_ns = l->reserved_ns / slowness;
 }
 
 static double limit_ns(const struct queue *q, const struct worker *w, const struct lease *l,
@@ -65,13 +70,11 @@ static double count_use(struct queue *q, struct worker *w, struct lease *l, doub
     return ns;
 }
 
-static void learn_cost(struct job_entry *j, struct worker *w, uint32_t tile, double ns)
+/* The time of work that continues from a checkpoint covers an unknown part of its points. */
+static bool is_continued(const struct job_entry *j, uint32_t tile)
 {
-    if (cost_map_is_measured(j->costs)) {
-        w->actual_ns += (ns - w->actual_ns) / SLOWNESS_RESULTS;
-        w->expected_ns += (cost_map_tile_ns(j->costs, tile) - w->expected_ns) / SLOWNESS_RESULTS;
-    }
-    cost_map_note_cost(j->costs, tile, ns);
+    const struct split_tile *s = j->split_count > 0 ? piece_find_tile(j, tile) : NULL;
+    return s && s->is_continued;
 }
 
 void account_reserve(struct queue *q, struct job_entry *j, struct lease *l)
@@ -89,12 +92,14 @@ void account_result(struct queue *q, struct job_entry *j, struct worker *w, stru
         meter_add(&w->points, q->now_ms, result->result.count, WORKER_SMOOTH_MS);
     if (l->ended)
         return;
+    w->results.fresh += !l->adopted;
     if (l->pending < w->threads)
         count_running(q, w);
     double reported_ns = result->result.solve_us * 1e3 + ROUNDING_NS;
     double ns = limit_ns(q, w, l, reported_ns);
-    if (j->costs && !l->count && !l->adopted)
-        learn_cost(j, w, result->result.tile, ns);
+    const bool is_bisected = l->count && (l->is_suspect || j->piece_points <= 0);
+    if (j->costs && !l->adopted && !is_bisected && !is_continued(j, result->result.tile))
+        speed_note_result(q, j, l, result->result.tile, ns * lease_count_parts(l, j));
     l->tile_ns += (ns - l->tile_ns) / (l->results == 0 ? 1 : LEASE_RESULTS);
     l->results++;
     j->lost_ns = 0;
@@ -155,16 +160,22 @@ void account_progress(struct queue *q, struct job_entry *j, struct worker *w, st
     j->is_cost_known |= l->point_ns > 0;
     double ns = count_use(q, w, l, limit_ns(q, w, l, l->cpu_ms * 1e6));
     double tile_ns = extrapolate_tile_ns(w, l);
-    if (tile_ns != l->tile_ns && tile_ns > 0) {
+    const uint32_t tile = lease_first_pending(l);
+    const bool is_new = tile_ns != l->tile_ns && tile_ns > 0, is_partial = is_continued(j, tile);
+    if (is_new)
         l->tile_ns = tile_ns;
-        if (j->costs && !l->count)
-            cost_map_note_progress(j->costs, lease_first_pending(l), tile_ns);
-    }
+    if (j->costs && l->point_ns > 0)
+        speed_note_progress(q, j, l, tile,
+                            is_partial ? l->point_ns * job_points_in(j, tile)
+                                       : l->tile_ns * lease_count_parts(l, j));
+    else if (j->costs && is_new && !l->count && !is_partial)
+        speed_note_progress(q, j, l, tile, tile_ns);
     update_charges(q, j, l, ns);
 }
 
 void account_heartbeat(struct queue *q, struct worker *w)
 {
     count_running(q, w);
-    meter_add(&w->thread, w->thread_ms, 0, (double)THROUGHPUT_SMOOTH_MS * w->threads);
+    meter_add(&w->thread, w->thread_ms, 0, THROUGHPUT_SMOOTH_MS * fmax(w->running, 1));
+    meter_add(&w->results, w->thread_ms, 0, (double)RESULTS_SMOOTH_MS * w->threads);
 }

@@ -5,8 +5,8 @@
 
 /* The processor time of leases. Workers report it twice: for each tile with its result, and for
  * each lease with every heartbeat, which includes the tiles in progress. This file counts it once,
- * and passes it on to the job's share, the job's cost map, the worker's speed and the queue's
- * throughput. No lease is believed to have used more time than its worker's threads had. */
+ * and passes it on to the job's share, the speeds and costs (speed.h) and the queue's throughput.
+ * No lease is believed to have used more time than its worker's threads had. */
 
 /* Reserves the estimated cost of the lease's unsolved tiles; nothing once the lease has ended. Must
  * be called when a lease begins or ends, and when the number of its pending tiles changes. */

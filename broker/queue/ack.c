@@ -109,7 +109,7 @@ void ack_tile(struct queue *q, struct worker *w, const struct job_entry *j, uint
         w->acks[w->ack_count++] = (struct wire_tiles){j->id, tile, 1};
     }
     w->kept_bytes += (uint32_t)job_bytes_in(j, tile);
-    if (!job_is_quick(j, tile) && may_wait(w))
+    if (!job_is_quick(j, tile, worker_slowness(w)) && may_wait(w))
         timer_set(q, w, w->ack_ms + WAIT_MS);
     else
         ack_flush(q, w);

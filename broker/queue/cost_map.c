@@ -297,6 +297,14 @@ void cost_map_note_progress(struct cost_map *m, uint32_t tile, double ns)
         set_first_cost(m, cell, (float)ns);
 }
 
+void cost_map_scale(struct cost_map *m, double factor)
+{
+    for (uint32_t i = 0; i < m->rows * m->columns; i++)
+        m->cells[i].mean_ns *= (float)factor;
+    m->results_ns *= factor;
+    m->left_is_current = false;
+}
+
 void cost_map_note_waiting(struct cost_map *m, uint32_t tile, bool waiting)
 {
     struct cell *c = &m->cells[find_cell(m, tile)];

@@ -3,7 +3,7 @@
 
 #include "broker/queue/tile.h"
 
-/* The processor time of a job's tiles as a function of their place in the grid. The map divides the
+/* The cost (speed.h) of a job's tiles as a function of their place in the grid. The map divides the
  * tiles into at most 1,024 rectangular cells. A cell with results has their mean cost; the cost of
  * every other cell is interpolated. The map also chooses samples: tiles to solve
  * out of order, so that expensive regions are known before the sweep reaches them. */
@@ -23,11 +23,14 @@ struct cost_map_spec {
 struct cost_map *cost_map_create(const struct tile_table *tiles, const struct cost_map_spec *spec);
 void cost_map_destroy(struct cost_map *m);
 
-/* The processor time of a solved tile. */
+/* The cost of a solved tile. */
 void cost_map_note_cost(struct cost_map *m, uint32_t tile, double ns);
 /* An estimate for a tile in progress. It stands for its cell until the cell's first result, because
  * the most expensive samples are the last to end. */
 void cost_map_note_progress(struct cost_map *m, uint32_t tile, double ns);
+
+/* Multiplies all measured costs by a factor. */
+void cost_map_scale(struct cost_map *m, double factor);
 
 /* Whether a tile in this state waits for a worker as a whole. */
 static inline bool cost_map_is_waiting(enum tile_state state)

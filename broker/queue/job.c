@@ -133,6 +133,7 @@ void job_event(struct queue *q, struct job_entry *j, enum job_event event, const
     if (job_state_is_over(j->state)) {
         cost_map_destroy(j->costs);
         j->costs = NULL;
+        j->reference.worker = 0;
     }
     ready_move_job(q, j);
     if (job_is_live(j))

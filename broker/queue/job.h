@@ -14,6 +14,14 @@ struct job_overtaking {
     bool is_withdrawn;     /* since its last result, a long task of it was taken from a worker */
 };
 
+/* The latest time of a job that has entered its cost map (speed.c). */
+struct reference {
+    uint32_t worker; /* that reported it; 0: there is none yet */
+    bool is_alone;   /* no other worker has contributed to the map */
+    double ratio;    /* of its cost to the map's */
+    double variance[2]; /* of the difference between two residuals: of the sweep, of samples */
+};
+
 struct job_entry {
     uint32_t id;
     uint64_t uid;
@@ -44,7 +52,7 @@ struct job_entry {
     uint32_t holders;               /* workers with an active lease */
     struct split_tile *split_tiles; /* piece.h */
     size_t split_count;
-    uint32_t piece_points; /* the latest size of pieces; 0: no tile has been split for its cost */
+    double piece_points; /* as in the latest split_tile; 0: no tile has been split for its cost */
     struct verification *verify_list; /* verify_list.h */
     uint32_t *verify_buckets;         /* as many as the list has room */
     size_t verify_count, verify_cap;
@@ -61,6 +69,7 @@ struct job_entry {
     int64_t paused_ms;      /* when it was last paused or resumed */
     bool is_cost_known;     /* from a result, or from a measured rate of progress */
     struct cost_map *costs; /* NULL before its first lease, and when it is over */
+    struct reference reference;
     double rate;            /* points a second */
     uint64_t rate_points;
     int64_t rate_ms;
@@ -130,7 +139,7 @@ static inline uint64_t job_bytes_in(const struct job_entry *j, uint32_t tile)
     return (uint64_t)job_points_in(j, tile) * j->point_bytes;
 }
 
-/* Returns the estimated processor time of a tile on an average worker. */
+/* Returns the estimated cost of a tile (speed.h). */
 static inline double job_tile_ns(const struct job_entry *j, uint32_t tile)
 {
     if (j->costs)
@@ -141,11 +150,13 @@ static inline double job_tile_ns(const struct job_entry *j, uint32_t tile)
 /* Whether some of the job's tiles or pieces wait for a worker. */
 bool job_has_open_work(const struct job_entry *j);
 
-/* Whether a tile is solved in less time than a message costs. */
-static inline bool job_is_quick(const struct job_entry *j, uint32_t tile)
+/* A message costs the broker and a worker about this much processor time. */
+constexpr double JOB_QUICK_NS = 1e5;
+
+/* Whether a worker of this slowness solves a tile in less time than a message costs. */
+static inline bool job_is_quick(const struct job_entry *j, uint32_t tile, double slowness)
 {
-    const double quick_ns = 1e5;
-    return job_tile_ns(j, tile) < quick_ns;
+    return job_tile_ns(j, tile) * slowness < JOB_QUICK_NS;
 }
 
 #endif

@@ -292,14 +292,13 @@ void lease_settle(struct queue *q, struct lease *l, uint32_t tile)
         retire_lease(q, l);
 }
 
-/* Searches only tiles that were leased twice. A lease to verify does not count. */
+/* Searches only tiles that were leased twice. */
 bool lease_elsewhere(const struct job_entry *j, const struct lease *but, uint32_t tile)
 {
     if (!tile_is_shared(&j->tiles, tile))
         return false;
     for (const struct lease *l = j->leases; l; l = l->job_next)
-        if (l != but && !(l->flags & WIRE_LEASE_VERIFY) && lease_has(l, j->id, tile) &&
-            (l->tile[tile - l->first_tile] & ~LEASE_CLAIMED) == LEASE_PENDING)
+        if (lease_is_rival(l, but, tile))
             return true;
     return false;
 }
@@ -332,7 +331,7 @@ static void release_tile(struct queue *q, struct job_entry *j, const struct leas
     } else if (l->count) {
         struct split_tile *s = piece_find_tile(j, tile);
         struct piece *p = s ? piece_find(s, l->first, l->count) : NULL;
-        if (p && piece_can(p, PIECE_RELEASE))
+        if (p && piece_can(p, PIECE_RELEASE) && !lease_elsewhere(j, l, tile))
             piece_event(q, s, p, PIECE_RELEASE);
     } else if (tile_get(&j->tiles, tile) == TILE_LEASED && !lease_elsewhere(j, l, tile)) {
         job_tile_event(q, j, tile, TILE_RELEASE);

@@ -31,6 +31,7 @@ struct lease {
     bool has_preempted;              /* tiles in progress were recalled to free a thread for it */
     bool is_suspect;                 /* as its piece (piece.h) */
     bool is_paused;                  /* its job is paused, but its tiles in progress are kept */
+    bool has_raced;                  /* a copy: its rate has been compared with another holder's */
     uint8_t unnamed;                 /* heartbeats in a row that did not name it */
     uint32_t pending;                /* tiles in state PENDING */
     uint32_t unsettled;              /* tiles in another state than SETTLED */
@@ -40,7 +41,10 @@ struct lease {
     double used_ns, results_ns; /* in all, and for the results that have arrived */
     double checkpoint_ns;       /* used_ns at its latest checkpoint */
     int64_t checkpoint_ms;      /* the time of that checkpoint; 0: there was none */
-    double reserved_ns;         /* its part of the job's reserved time */
+    int64_t compared_ms;        /* when it last measured its worker's slowness; 0: never */
+    double beaten_yield;        /* the highest of a worker whose copy fell behind (straggler.c) */
+    double reserved_ns;         /* that its pending tiles are expected to need still */
+    double charged_ns;          /* the same as a cost: its part of the job's reserved time */
     uint32_t results;
     int64_t out_ms, reported_ms; /* when it was sent, and when its used time was last reported */
     uint64_t points_done;
@@ -73,7 +77,7 @@ void lease_move_before(struct worker *w, struct lease *l, struct lease *before);
 /* Returns the lease of this worker with this token that contains the tile, or NULL. */
 struct lease *lease_find(const struct queue *q, struct token token, uint32_t worker, uint32_t job,
                          uint32_t tile);
-/* Whether an active lease other than `but` has the tile pending. */
+/* Whether an active lease is a rival of `but` for the tile (lease_is_rival). */
 bool lease_elsewhere(const struct job_entry *j, const struct lease *but, uint32_t tile);
 
 /* The tile is no longer pending under this lease; ends the lease when none is unsettled. */
@@ -102,6 +106,12 @@ static inline bool lease_is_joint(const struct lease *l)
 static inline uint32_t lease_count_tasks(const struct lease *l, uint32_t tiles)
 {
     return lease_is_joint(l) && tiles > 1 ? 1 : tiles;
+}
+
+/* Returns how many pending tiles one task of the lease has. */
+static inline uint32_t lease_count_joined(const struct lease *l)
+{
+    return lease_is_joint(l) ? l->pending : 1;
 }
 
 /* Returns how many of the lease's pending tiles belong to its first so many tasks. */
@@ -153,6 +163,12 @@ static inline double lease_solved_points(const struct lease *l)
     return points < 0 ? 0 : points < (double)l->pending_points ? points : (double)l->pending_points;
 }
 
+/* Returns how many pieces like the lease's make a tile, or 1 if it has whole tiles. */
+static inline double lease_count_parts(const struct lease *l, const struct job_entry *j)
+{
+    return l->count ? (double)job_points_in(j, l->first_tile) / l->count : 1;
+}
+
 /* Returns the processor time that the pending tiles have used. */
 static inline double lease_started_ns(const struct lease *l)
 {
@@ -172,9 +188,30 @@ static inline uint32_t lease_first_pending(const struct lease *l)
     return l->first_tile + i;
 }
 
+static inline bool lease_is_copy(const struct lease *l)
+{
+    return (l->flags & WIRE_LEASE_STRAGGLER) != 0;
+}
+
+/* The tile must be one of the lease's. */
+static inline bool lease_is_pending(const struct lease *l, uint32_t tile)
+{
+    return l->tile[tile - l->first_tile] == LEASE_PENDING;
+}
+
 static inline bool lease_has(const struct lease *l, uint32_t job, uint32_t tile)
 {
     return l->job == job && tile >= l->first_tile && tile - l->first_tile < l->tile_count;
+}
+
+/* Whether another lease has the same points of this tile to solve as `own`, which may be NULL for
+ * the whole tile. A lease to verify does not count. */
+static inline bool lease_is_rival(const struct lease *l, const struct lease *own, uint32_t tile)
+{
+    if (l == own || (l->flags & WIRE_LEASE_VERIFY) || !lease_has(l, own ? own->job : l->job, tile))
+        return false;
+    return (l->tile[tile - l->first_tile] & ~LEASE_CLAIMED) == LEASE_PENDING &&
+           (!own || own->count == 0 || (l->first == own->first && l->count == own->count));
 }
 
 #endif

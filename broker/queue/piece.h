@@ -24,7 +24,6 @@ extern const struct queue_table_view piece_view;
 struct piece {
     uint32_t first, count; /* points of the tile */
     uint8_t deaths;
-    uint8_t moves;   /* from a late worker to another one, since its last checkpoint */
     bool is_suspect; /* of killing workers: its worker solves nothing else meanwhile */
     enum piece_state state;
     uint32_t worker; /* whose result is kept; 0: none is */
@@ -37,7 +36,7 @@ struct split_tile {
     struct piece *pieces;      /* when the tile is CUT (or ARRIVED after that) */
     size_t piece_count;
     uint32_t open_points, stored_points;
-    uint32_t piece_points; /* the size at which further pieces are leased; 0: not measured */
+    double piece_points;   /* the size of further pieces on a typical processor; 0: not measured */
     double point_ns;       /* the mean cost of a point in a recent piece */
     bool is_held;          /* as TILE_HELD: workers may still come back with its open pieces */
     bool is_continued;     /* from a checkpoint, so its result may come from several machines */

@@ -23,6 +23,14 @@ enum {
 /* The list in which a worker waits for work (ready.h). */
 enum ready_list { READY_NONE, READY_SOON, READY_IDLE, READY_LISTS };
 
+/* The speed of all workers (speed.h). */
+struct pool_speed {
+    double speed;    /* the sum of theirs */
+    double slowness; /* of those that have work: their processor time per cost */
+    double threads;  /* of those that accept work; much slower ones count as fractions */
+    double typical_thread, fastest_thread; /* the speeds of such threads */
+};
+
 struct queue {
     struct queue_config config;
     int64_t now_ms;
@@ -39,7 +47,7 @@ struct queue {
 
     struct worker **workers; /* [number - 1] */
     size_t worker_count, workers_up;
-    uint32_t threads; /* of the workers that accept work, as last counted */
+    struct pool_speed pool;
     struct worker *sessions[QUEUE_BUCKETS];
     struct heap timers; /* workers by due_ms */
     struct worker *ready_first[READY_LISTS], *ready_last[READY_LISTS];
@@ -59,7 +67,6 @@ struct queue {
     uint32_t leases_ended_at;
     size_t lease_count;  /* active ones */
     int64_t straggle_ms; /* when to look for stragglers */
-    size_t straggle_at;  /* the worker to begin with */
 
     struct job_entry *verify_first, *verify_last; /* jobs with tiles to verify */
     size_t verify_open;                           /* such tiles, over all jobs, without a worker */

@@ -1,15 +1,22 @@
 /* A worker may have sent `granted` bytes in all since its HELLO. What it has been
  * granted and not sent, and what it has sent and is not settled (durable, compared or dropped),
  * counts against storage's budget, over all workers. A worker is granted what it has in hand, up to
- * an equal share, but never less than its largest result: a part of a result is never settled. With
+ * its share, but never less than its largest result: a part of a result is never settled. The
+ * shares are proportional to the workers' speeds, and none exceeds half of the budget. With
  * more workers than results fit the budget, some wait until something is settled. Results of a few
  * bytes take more than their bytes in the broker's memory: a share is less where they are such. And
  * they travel together: while some of a worker's are in storage, so that another ACK will
  * follow, it is granted half its share at a time, or as many as fill a message, and not what each
- * of them gives back (Clark's remedy for silly windows, RFC 813). */
+ * of them gives back (Clark's remedy for silly windows, RFC 813).
+ *
+ * A window never shrinks, so a slow worker could keep much of the budget unused for minutes. Large
+ * results therefore get only an opening, unless they are known to come soon. A worker that uses the
+ * opening is granted the rest, at the price of one round trip. */
 #include "broker/queue/window.h"
 
 #include "broker/queue/action.h"
+#include "broker/queue/speed.h"
+#include "common/protocol/link.h"
 
 /* A part is cut no shorter than this (common/sweep/tile_result.h): what is left of a window below
  * it may be of no use. */
@@ -39,7 +46,7 @@ static uint64_t ahead_bytes(const struct queue *q, const struct worker *w)
 {
     enum { OF_BUDGET = 8 };
     return has_short_answers(w)
-               ? q->config.storage_bytes / OF_BUDGET / (q->workers_up ? q->workers_up : 1)
+               ? (uint64_t)((double)q->config.storage_bytes / OF_BUDGET * speed_part(q, w))
                : 0;
 }
 
@@ -172,19 +179,33 @@ static bool may_exceed(const struct queue *q, const struct worker *w)
 }
 
 /* Returns how much of the budget a worker may use, for results of so many bytes. */
-static uint64_t share_of(const struct queue *q, double bytes)
+static uint64_t share_of(const struct queue *q, const struct worker *w, double bytes)
 {
-    uint64_t share = q->config.storage_bytes / (q->workers_up > 1 ? q->workers_up : 2);
-    return bytes > 0 ? (uint64_t)((double)share * bytes / (bytes + RESULT_COSTS)) : share;
+    const double part = speed_part(q, w);
+    const double share = (double)q->config.storage_bytes * (part < 0.5 ? part : 0.5);
+    return (uint64_t)(bytes > 0 ? share * bytes / (bytes + RESULT_COSTS) : share);
 }
 
-uint64_t window_to_solve(const struct queue *q, uint64_t bytes)
+uint64_t window_to_solve(const struct queue *q, const struct worker *w, uint64_t bytes)
 {
     enum { LEAST = 64 };
     if (bytes >= WIRE_WHOLE_MAX)
         return UINT64_MAX;
-    uint64_t share = share_of(q, (double)bytes);
+    uint64_t share = share_of(q, w, (double)bytes);
     return share > LEAST * bytes ? share : LEAST * bytes;
+}
+
+/* Whether a large result may be far away, and nothing of it has been sent. */
+static bool needs_only_opening(const struct queue *q, const struct worker *w)
+{
+    const struct lease *l = w->first;
+    while (l && l->pending == 0)
+        l = l->next;
+    if (!l || w->answer_bytes < LINK_PART_BYTES || w->unsettled > w->in_storage ||
+        q->workers_up == 1)
+        return false;
+    return !w->rating.is_measured ||
+           l->tile_ns > 2e6 * (double)q->config.lease_ms * worker_thread_share(w);
 }
 
 uint64_t window_renew(struct queue *q, struct worker *w)
@@ -194,12 +215,14 @@ uint64_t window_renew(struct queue *q, struct worker *w)
     uint64_t budget = q->config.storage_bytes;
     if (w->tiles_in_hand > 0)
         w->answer_bytes = w->bytes_in_hand / w->tiles_in_hand;
-    uint64_t share = share_of(q, (double)w->answer_bytes);
+    uint64_t share = share_of(q, w, (double)w->answer_bytes);
     uint64_t most = w->bytes_in_hand + ahead_bytes(q, w);
     if (share < w->largest_bytes)
         share = w->largest_bytes;
     if (share > most)
         share = most;
+    if (needs_only_opening(q, w) && share > w->unsettled + 2 * USEFUL_BYTES)
+        share = w->unsettled + 2 * USEFUL_BYTES;
     uint64_t used = window_in_use(w), room = budget > q->granted_sum ? budget - q->granted_sum : 0;
     uint64_t more = share > used ? share - used : 0;
     if (w->in_storage > 0 && has_short_answers(w) && more < worth_telling(w, share)) {

@@ -21,7 +21,7 @@ bool window_find_lost(struct queue *q, struct worker *w, uint64_t sent);
 
 /* How many bytes a worker may have to solve, of results of so many bytes: no more of short ones
  * than it may send. What is under way lies closer together then, and so do the files' pages. */
-uint64_t window_to_solve(const struct queue *q, uint64_t bytes);
+uint64_t window_to_solve(const struct queue *q, const struct worker *w, uint64_t bytes);
 bool window_covers(const struct worker *w);     /* short answers of all that it has in hand */
 uint64_t window_in_use(const struct worker *w); /* of the budget */
 

@@ -14,6 +14,7 @@
 #include "broker/queue/host.h"
 #include "broker/queue/piece.h"
 #include "broker/queue/ready.h"
+#include "broker/queue/speed.h"
 #include "broker/queue/timer.h"
 #include "broker/queue/window.h"
 
@@ -124,8 +125,10 @@ void worker_event(struct queue *q, struct worker *w, enum worker_event event, co
     enum worker_state from = w->state;
     w->state = (enum worker_state)to;
     snprintf(w->reason, sizeof w->reason, "%s", reason);
-    if (from == WORKER_GONE)
+    if (from == WORKER_GONE) {
         q->workers_up++;
+        speed_join(q, w);
+    }
     if (to == WORKER_DOUBTED) {
         w->doubted_ms = q->now_ms;
         timer_set(q, w, q->now_ms + q->config.grace_ms);
@@ -134,6 +137,7 @@ void worker_event(struct queue *q, struct worker *w, enum worker_event event, co
         ready_add_worker(q, w);
     if (to == WORKER_GONE) {
         q->workers_up--;
+        speed_leave(q, w);
         host_leave(q, w->host_id);
         take_all_back(q, w);
         ready_remove_worker(q, w);

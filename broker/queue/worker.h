@@ -22,6 +22,18 @@ struct blamed {
     uint32_t job, tile, first, count;
 };
 
+/* What is known of a worker's processor (speed.c). */
+struct rating {
+    double slowness;  /* its processor time per cost */
+    double variance;  /* of the logarithm of that */
+    double doubt;     /* the part of its latest difference that was blamed on the tile */
+    double residual;  /* of its latest lease that was compared, */
+    uint32_t job;     /* and the job of that lease */
+    uint8_t trust;    /* 0: no comparison with another worker has confirmed the slowness */
+    bool is_settled;  /* it has had the highest trust */
+    bool is_measured; /* it has reported a result or a rate of progress */
+};
+
 struct worker {
     struct worker *hash_next;
     uint32_t number;
@@ -72,10 +84,12 @@ struct worker {
     struct meter points;           /* that have arrived */
     struct meter processor;        /* time of its solver threads, in ns */
     struct meter thread;           /* the same time, on the clock thread_ms */
+    struct meter results;          /* their number, on that clock too */
     int64_t thread_ms;             /* the time for which threads had a tile, summed over threads */
     int64_t running_ms;            /* when thread_ms was last advanced */
     uint32_t running;              /* threads that have had a tile since then */
-    double actual_ns, expected_ns; /* smoothed: what its tiles took, and the cost maps' estimates */
+    struct rating rating;
+    double speed; /* of all its threads, as of the latest speed_update */
     int64_t idle_from_ms; /* since when all it has is solved; 0: it has something to solve, or
                              nothing */
     uint32_t tiles_done;
@@ -112,6 +126,11 @@ static inline struct worker *worker_find(const struct queue *q, uint32_t number)
     return number >= 1 && number <= q->worker_count ? q->workers[number - 1] : NULL;
 }
 
+static inline struct worker *worker_of_lease(const struct queue *q, const struct lease *l)
+{
+    return q->workers[l->worker - 1];
+}
+
 static inline bool worker_can_work(const struct worker *w, uint32_t job)
 {
     for (size_t i = 0; i < w->banned_count; i++)
@@ -134,6 +153,15 @@ static inline bool worker_has_pending(const struct worker *w)
 {
     for (const struct lease *l = w->first; l; l = l->next)
         if (l->pending > 0)
+            return true;
+    return false;
+}
+
+/* Whether it has a suspect piece to solve, beside which it may have nothing else. */
+static inline bool worker_is_bisecting(const struct worker *w)
+{
+    for (const struct lease *l = w->first; l; l = l->next)
+        if (l->is_suspect && l->pending > 0)
             return true;
     return false;
 }
@@ -161,20 +189,22 @@ static inline double worker_busy_threads(const struct worker *w)
     return threads < w->threads ? threads : w->threads;
 }
 
-/* Returns the share of a processor that a thread gets while it has a tile; 1 until it is known. */
-static inline double worker_thread_speed(const struct worker *w)
+/* Returns the share of a processor that a thread gets while it has a tile; 1 until it is known. A
+ * thread that has reported no time for long has had less than the millisecond that reports resolve.
+ */
+static inline double worker_thread_share(const struct worker *w)
 {
+    constexpr double long_ms = 500;
     double share = meter_rate(&w->thread) * 1e-6;
+    if (share <= 0 && w->thread.ms > long_ms * (w->running ? w->running : w->threads))
+        return 1 / w->thread.ms;
     return share > 0 && share < 1 ? share : 1;
 }
 
-/* Returns its processor time for a tile relative to an average worker's. The bounds limit the
- * effect of estimates that were wrong for all workers. */
+/* Returns its processor time per cost (speed.h). */
 static inline double worker_slowness(const struct worker *w)
 {
-    const double least = 0.25, most = 16;
-    double ratio = w->expected_ns > 0 ? w->actual_ns / w->expected_ns : 1;
-    return ratio < least ? least : ratio < most ? ratio : most;
+    return w->rating.slowness;
 }
 
 #endif

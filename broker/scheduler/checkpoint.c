@@ -31,7 +31,7 @@ static void forgive_deaths(struct queue *q, struct split_tile *s, struct lease *
     s->deaths = 0;
     if (!p)
         return;
-    p->deaths = p->moves = 0;
+    p->deaths = 0;
     p->is_suspect = l->is_suspect = false;
     ready_add_worker(q, worker_find(q, l->worker));
 }

@@ -28,7 +28,7 @@ static void recover_tiles(struct queue *q, struct job_entry *j, const struct que
 void scheduler_job_add(struct queue *q, int64_t now_ms, const struct queue_job *spec)
 {
     q->now_ms = now_ms;
-    scheduler_count_threads(q);
+    speed_update(q);
     struct job_entry *j = job_add(q, spec);
     if (spec->recovered)
         recover_tiles(q, j, spec);

@@ -5,7 +5,8 @@
  * Before a job's remaining cost R is given out, the workers solve all jobs of higher priority; up
  * to R of each job in the same share, which makes W for that share; and up to W of each other share
  * of the same priority. The estimate assumes that no job arrives, that the workers stay, and that
- * every worker can solve every job. */
+ * every worker can solve every job. The forecast of a lease counts the processor time of its own
+ * worker, and all sums over workers count costs (broker/queue/speed.h). */
 #include "broker/scheduler/internal.h"
 
 #include "common/base/extremes.h"
@@ -16,7 +17,7 @@ enum {
     SILENT_MS = 30000, /* without any work reported, after which there is no estimate */
     REPORT_MS = 1000,  /* between heartbeats: the most by which progress is extrapolated */
     FEW_TILES = 16,    /* of a lease, up to which they are estimated one by one */
-    TAKEOVER_GAIN = 4, /* in speed, at which straggler.c certainly moves a lease */
+    TAKEOVER_GAIN = 4, /* in speed, at which straggler.c certainly copies a lease */
 };
 
 /* The part of their used time that tiles still need once they exceed their estimate. */
@@ -56,13 +57,13 @@ static double work_until_end_ns(const struct queue *q, const struct job_entry *j
  * have learnt much since the lease began, but a single tile's own progress is the better guide. */
 static struct cost_left estimate_pending(const struct queue *q, const struct lease *l)
 {
-    if (l->count || l->pending > FEW_TILES || l->point_ns > 0 ||
-        (l->tile_count == 1 && l->points_done > 0))
+    if (l->pending > FEW_TILES || l->point_ns > 0 || (l->tile_count == 1 && l->points_done > 0))
         return (struct cost_left){l->pending * l->tile_ns, l->tile_ns};
     const struct job_entry *j = job_find(q, l->job);
+    const double factor = worker_slowness(worker_find(q, l->worker)) / lease_count_parts(l, j);
     struct cost_left cost = {0};
     for (uint32_t i = 0; l->pending > 0 && i < l->tile_count; i++) {
-        double ns = l->tile[i] == LEASE_PENDING ? job_tile_ns(j, l->first_tile + i) : 0;
+        double ns = l->tile[i] == LEASE_PENDING ? factor * job_tile_ns(j, l->first_tile + i) : 0;
         cost.total_ns += ns;
         cost.largest_ns = fmax(cost.largest_ns, ns);
     }
@@ -80,7 +81,7 @@ static struct cost_left estimate_left(const struct queue *q, int64_t now_ms, con
     int64_t known_ms = l->reported_ms;
     if (used_ns <= 0 && w->processor.from_ms > known_ms)
         known_ms = w->processor.from_ms; /* it may have waited for the worker's last result */
-    used_ns += running * worker_thread_speed(w) * 1e6 *
+    used_ns += running * worker_thread_share(w) * 1e6 *
                find_lesser((double)(now_ms - known_ms), REPORT_MS);
     cost.total_ns = fmax(cost.total_ns - used_ns, OVERDUE_PART * used_ns);
     cost.largest_ns = find_lesser(cost.largest_ns - used_ns / running, cost.total_ns);
@@ -106,7 +107,7 @@ static struct forecast forecast_turns(const struct queue *q, int64_t now_ms, con
             work_ns += find_lesser(l->reserved_ns, lease_count_unsolved(l) * task_ns);
     }
     const double thread_ns = fmax(work_ns / w->threads, task_ns);
-    return (struct forecast){own_ns, thread_ns * 1e-9 / worker_thread_speed(w)};
+    return (struct forecast){own_ns, thread_ns * 1e-9 / worker_thread_share(w)};
 }
 
 /* Otherwise a worker solves its leases in order, one tile on each thread. */
@@ -127,9 +128,14 @@ static struct forecast forecast_lease(const struct queue *q, int64_t now_ms,
         work_ns += left.total_ns;
         if (l == lease) {
             double thread_ns = fmax(work_ns / w->threads, left.largest_ns);
-            return (struct forecast){left.total_ns, thread_ns * 1e-9 / worker_thread_speed(w)};
+            return (struct forecast){left.total_ns, thread_ns * 1e-9 / worker_thread_share(w)};
         }
     }
+}
+
+double eta_lease_seconds(const struct queue *q, const struct lease *l)
+{
+    return forecast_lease(q, q->now_ms, l).end_s;
 }
 
 static bool is_to_solve(const struct lease *l)
@@ -146,38 +152,24 @@ static double rival_end_s(const struct queue *q, int64_t now_ms, const struct jo
     if (lease->pending > 1 || !tile_is_shared(&j->tiles, tile))
         return end_s;
     for (const struct lease *l = j->leases; l; l = l->job_next)
-        if (l != lease && is_to_solve(l) && lease_has(l, j->id, tile) &&
-            l->tile[tile - l->first_tile] == LEASE_PENDING)
+        if (lease_is_rival(l, lease, tile))
             end_s = find_lesser(end_s, forecast_lease(q, now_ms, l).end_s);
     return end_s;
 }
 
-/* Returns the speed of the fastest thread that could solve the job. */
-static double find_best_speed(const struct queue *q, const struct job_entry *j)
-{
-    double speed = 0;
-    for (size_t i = 0; i < q->worker_count; i++)
-        if (q->workers[i]->state != WORKER_GONE && worker_can_work(q->workers[i], j->id))
-            speed = fmax(speed, worker_thread_speed(q->workers[i]));
-    return speed;
-}
-
-/* A much faster worker will take over the leases of one that gets little processor time. */
+/* A much faster worker will take over the leases of a slow one. Copies add no work. */
 static struct forecast forecast_leases(const struct queue *q, int64_t now_ms,
                                        const struct job_entry *j)
 {
     struct forecast all = {0};
-    double best_speed = 0; /* until it is needed */
     for (const struct lease *l = j->leases; l; l = l->job_next) {
         if (!is_to_solve(l))
             continue;
+        const struct worker *w = worker_find(q, l->worker);
         struct forecast one = forecast_lease(q, now_ms, l);
-        const double speed = worker_thread_speed(worker_find(q, l->worker));
-        if (best_speed == 0 && TAKEOVER_GAIN * speed < 1)
-            best_speed = find_best_speed(q, j);
-        if (TAKEOVER_GAIN * speed < best_speed)
-            one.end_s *= speed / best_speed;
-        all.left_ns += one.left_ns;
+        if (TAKEOVER_GAIN * speed_of_thread(w) < q->pool.fastest_thread)
+            one.end_s *= speed_of_thread(w) / q->pool.fastest_thread;
+        all.left_ns += lease_is_copy(l) ? 0 : one.left_ns / worker_slowness(w);
         if (one.end_s > all.end_s)
             all.end_s = fmax(all.end_s, find_lesser(one.end_s, rival_end_s(q, now_ms, j, l)));
     }
@@ -190,8 +182,8 @@ static double forecast_end_s(const struct queue *q, int64_t now_ms, const struct
 {
     const struct forecast leased = forecast_leases(q, now_ms, j);
     if (remaining_ns(j) <= 0)
-        return leased.end_s;
-    const double threads = meter_rate(&q->throughput) * 1e-6;
+        return fmax(leased.end_s, q->workers_up > 1 ? 1e-9 * leased.left_ns / q->pool.speed : 0);
+    const double threads = meter_rate(&q->throughput) * 1e-6 / q->pool.slowness;
     const double largest_ns = j->piece_points > 0 ? 0 : cost_map_left(j->costs).largest_ns;
     const double delay_ns = largest_ns * fmax(1 - 1 / threads, 0);
     return fmax(((work_until_end_ns(q, j) + leased.left_ns) / threads + delay_ns) * 1e-9,

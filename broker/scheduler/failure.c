@@ -48,9 +48,13 @@ static void bisect_piece(struct queue *q, const struct job_entry *j, struct spli
 static void blame_piece(struct queue *q, struct job_entry *j, struct split_tile *s, struct piece *p)
 {
     const bool is_isolated = p->count == 1 && p->is_suspect;
-    if (++p->deaths < (is_isolated ? DEATHS_TO_FAIL : count_deaths_to_cut(j, p->count)))
-        piece_event(q, s, p, PIECE_BLAME);
-    else if (is_isolated)
+    if (++p->deaths < (is_isolated ? DEATHS_TO_FAIL : count_deaths_to_cut(j, p->count))) {
+        if (p->state == PIECE_OPEN) /* else a copy is still being solved */
+            piece_event(q, s, p, PIECE_BLAME);
+        return;
+    }
+    split_recall_piece(q, j, (struct queue_piece){s->tile, p->first, p->count});
+    if (is_isolated)
         fail_point(q, j, s, p);
     else
         bisect_piece(q, j, s, p);
@@ -115,7 +119,7 @@ static void blame_one(struct queue *q, const struct blamed *b)
         return;
     struct split_tile *s = piece_find_tile(j, b->tile);
     struct piece *p = b->count && s ? piece_find(s, b->first, b->count) : NULL;
-    if (p && p->state == PIECE_OPEN)
+    if (p && (p->state == PIECE_OPEN || p->state == PIECE_LEASED))
         blame_piece(q, j, s, p);
     else if (!b->count)
         blame_tile(q, j, b->tile);

@@ -21,8 +21,15 @@ static void check_pieces(const struct job_entry *j, const struct split_tile *s)
         in_state[s->pieces[i].state] += s->pieces[i].count;
         points += s->pieces[i].count;
     }
-    for (const struct lease *l = j->leases; l; l = l->job_next)
-        leased += l->first_tile == s->tile ? l->pending * l->count : 0;
+    for (const struct lease *l = j->leases; l; l = l->job_next) {
+        if (l->first_tile != s->tile || l->pending == 0 || l->count == 0)
+            continue;
+        const struct lease *rival = l->job_next;
+        while (rival && !lease_is_rival(rival, l, s->tile))
+            rival = rival->job_next;
+        assert(!rival || (tile_is_shared(&j->tiles, s->tile) && !l->is_suspect));
+        leased += rival ? 0 : l->count;
+    }
     assert(in_state[PIECE_OPEN] == s->open_points && in_state[PIECE_LEASED] == leased);
     if (tile_get(&j->tiles, s->tile) == TILE_CUT)
         assert(points == job_points_in(j, s->tile) && in_state[PIECE_STORED] == s->stored_points);
@@ -68,7 +75,7 @@ static void check_job(const struct queue *q, const struct job_entry *j)
     assert(leases == j->lease_count && holders == j->holders);
     for (const struct lease *l = j->leases; l; l = l->job_next, leases--) {
         assert(l->job == j->id && !l->ended && l->priority == j->priority);
-        reserved_ns += l->reserved_ns;
+        reserved_ns += l->charged_ns;
         assert(!l->job_next || l->job_next->job_prev == l);
     }
     assert(leases == 0 && fabs(reserved_ns - j->service.reserved_ns) < 1e3);

@@ -233,11 +233,11 @@ static uint32_t count_free_threads(const struct queue *q)
     double least_speed = 0;
     for (size_t i = 0; i < q->worker_count; i++)
         if (worker_count_long(q->workers[i]) > q->workers[i]->threads)
-            least_speed = fmax(least_speed, worker_thread_speed(q->workers[i]) / 2);
+            least_speed = fmax(least_speed, speed_of_thread(q->workers[i]) / 2);
     uint32_t count = 0;
     for (const struct worker *w = q->ready_first[READY_IDLE]; w; w = w->ready_next)
         if (w->state == WORKER_UP && !w->paused && w->hold_bytes > 0 && w->banned_count == 0 &&
-            w->tiles_in_hand < w->threads && worker_thread_speed(w) >= least_speed)
+            w->tiles_in_hand < w->threads && speed_of_thread(w) >= least_speed)
             count += w->threads - w->tiles_in_hand;
     return count;
 }
@@ -288,16 +288,18 @@ static bool note_backlog(struct job_entry *j)
     return false;
 }
 
-void overtake_tick(struct queue *q)
+bool overtake_tick(struct queue *q)
 {
     bool has_new_backlog = false;
     for (size_t i = 0; i < q->job_count; i++)
         has_new_backlog |= note_backlog(q->jobs[i]);
-    uint32_t free_threads = count_free_threads(q);
+    const uint32_t all_free = count_free_threads(q);
+    uint32_t free_threads = all_free;
     for (size_t i = 0; i < q->worker_count && !q->stalled; i++) {
         struct worker *w = q->workers[i];
         if (has_new_backlog && worker_count_long(w) > 0)
             ready_add_worker(q, w);
         withdraw_surplus(q, w, &free_threads);
     }
+    return free_threads < all_free;
 }

@@ -144,16 +144,6 @@ static void forgive_silence(struct queue *q, int64_t late_ms)
     }
 }
 
-void scheduler_count_threads(struct queue *q)
-{
-    q->threads = 0;
-    for (size_t i = 0; i < q->worker_count; i++) {
-        const struct worker *w = q->workers[i];
-        if (w->state == WORKER_UP && !w->paused && w->hold_bytes > 0)
-            q->threads += w->threads;
-    }
-}
-
 static int64_t next_due_ms(const struct queue *q)
 {
     int64_t due_ms = timer_first(q);
@@ -176,10 +166,11 @@ int64_t scheduler_tick(struct queue *q, int64_t now_ms)
     }
     if (now_ms >= q->straggle_ms) {
         if (q->lease_count > 0) {
-            scheduler_count_threads(q);
-            overtake_tick(q);
+            speed_update(q);
+            const bool needs_free_threads = overtake_tick(q);
             recall_tick(q);
-            straggler_help(q);
+            if (!needs_free_threads)
+                straggler_help(q);
         }
         q->straggle_ms = q->lease_count > 0 ? now_ms + STRAGGLE_EVERY_MS : INT64_MAX;
     }

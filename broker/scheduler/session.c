@@ -133,18 +133,17 @@ static bool claim_tile(struct queue *q, struct worker *w, const struct wire_hold
     return true;
 }
 
-/* A piece has only one holder. If a returning worker was further along with it than the worker that
- * has replaced it, the latter's lease is recalled. */
+/* Only an open piece is adopted. If a returning worker was further along with it than the workers
+ * that have replaced it, their leases are recalled. */
 static void recall_replacement(struct queue *q, const struct worker *w, const struct job_entry *j,
                                const struct wire_holding *h)
 {
     const struct lease *lost = lease_find(q, h->token, w->number, h->job, h->first_tile);
-    for (struct lease *l = j->leases; lost && l; l = l->job_next) {
+    for (struct lease *l = j->leases, *next; lost && l; l = next) {
+        next = l->job_next;
         if (l->worker != w->number && l->first_tile == h->first_tile && l->first == h->first &&
-            l->count == h->count && l->pending > 0 && !l->is_suspect && l->cpu_ms < lost->cpu_ms) {
+            l->count == h->count && l->pending > 0 && !l->is_suspect && l->cpu_ms < lost->cpu_ms)
             lease_recall_tile(q, l, l->first_tile);
-            return;
-        }
     }
 }
 
@@ -343,7 +342,7 @@ uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t sessio
     w->told_ms = w->pong_ms = now_ms - PONG_EVERY_MS;
     timer_set(q, w, now_ms + q->config.silence_ms);
     window_reset(q, w);
-    q->threads += joins ? w->threads : 0; /* until the next count */
+    q->pool.threads += joins ? w->threads : 0; /* until the next speed_update */
     if (joins)
         action_note(q, "worker %s worker=%u host=%s process=%u threads=%u version=%s",
                     is_new ? "joined" : "is back", w->number, w->host, w->pid, w->threads,
@@ -391,7 +390,7 @@ static void note_sharing(struct queue *q, struct worker *w, struct lease *l,
     w->can_suspend = p->can_suspend;
     l->long_tiles = p->long_tiles;
     if (l->adopted && l->cpu_ms > 0 && p->cpu_ms > l->cpu_ms) /* account.c does not count it */
-        share_note_recent(q, j, (p->cpu_ms - l->cpu_ms) * 1e6);
+        share_note_recent(q, j, (p->cpu_ms - l->cpu_ms) * 1e6 / worker_slowness(w));
     if (p->setup_ms > 0 && l->pending > 0) {
         j->setup_ns = p->setup_ms * 1e6;
         if (l->cpu_ms == 0) /* the job may have seemed cheap when the lease was sent */

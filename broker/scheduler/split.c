@@ -7,10 +7,14 @@
  * progress. Pieces shrink only on that evidence, and never below a multiple of the setup: sizing
  * them by their total time would shrink them without end wherever the setup dominates.
  *
+ * A tile is split if it is slow on a typical processor (broker/queue/speed.h). Each worker then
+ * gets pieces in proportion to its speed.
+ *
  * With "carry", a piece consists of whole lines. Checkpoints store their progress, so lines are
  * separated only to give every thread work. */
 #include "broker/scheduler/internal.h"
 
+#include "broker/scheduler/race.h"
 #include "common/job/tiles.h"
 #include <math.h>
 
@@ -24,10 +28,15 @@ enum {
     GROWTH_MAX = 8,
 };
 
+static uint32_t to_points(double points)
+{
+    return (uint32_t)fmin(fmax(points, 1), UINT32_MAX);
+}
+
 /* Returns the number of threads that the job can expect to get. */
 static double count_own_threads(const struct queue *q, const struct job_entry *j)
 {
-    return fmax(q->threads / (double)(q->jobs_leased + (j->lease_count == 0)), 1);
+    return fmax(q->pool.threads / (double)(q->jobs_leased + (j->lease_count == 0)), 1);
 }
 
 /* Returns how many of so many points belong together even if threads are left without work. In
@@ -38,14 +47,15 @@ static double count_inseparable(const struct job_entry *j, double points)
 }
 
 /* Returns the size of a piece: about `wanted` points, but enough to fill the solver's lanes, unless
- * threads would then be left without work. */
-static uint32_t choose_size(const struct queue *q, const struct job_entry *j, uint32_t wanted)
+ * threads would then be left without work. `weight` is that of the thread that gets it. */
+static uint32_t choose_size(const struct queue *q, const struct job_entry *j, uint32_t wanted,
+                            double weight)
 {
     if (j->lanes == 0)
         return UINT32_MAX;
     const double unfinished =
         fmax((double)(j->points_total - j->points_done - piece_count_stored(j)), 1);
-    const double share = ceil(unfinished / count_own_threads(q, j));
+    const double share = ceil(weight * unfinished / count_own_threads(q, j));
     if (j->has_lines)
         return (uint32_t)fmin(ceil(share / j->column_count) * j->column_count, UINT32_MAX);
     const uint32_t full = wanted < j->lanes ? j->lanes : wanted - wanted % j->lanes;
@@ -64,10 +74,12 @@ uint32_t split_count_joint(const struct queue *q, const struct job_entry *j)
     return (uint32_t)fmin(j->joint_tiles, ceil(j->tiles.count / count_own_threads(q, j)));
 }
 
-uint32_t split_size(const struct queue *q, const struct job_entry *j, const struct split_tile *s)
+uint32_t split_size(const struct queue *q, const struct job_entry *j, const struct split_tile *s,
+                    const struct worker *w)
 {
-    const uint32_t wanted = s->piece_points > 0 ? s->piece_points : j->piece_points;
-    return choose_size(q, j, wanted > 0 ? wanted : UINT32_MAX);
+    const double wanted = s->piece_points > 0 ? s->piece_points : j->piece_points;
+    return choose_size(q, j, wanted > 0 ? to_points(wanted / worker_slowness(w)) : UINT32_MAX,
+                       speed_weigh_thread(q, w));
 }
 
 /* Until a piece has been measured, a tile is split only if threads would otherwise stay idle. */
@@ -75,8 +87,8 @@ bool split_open_tile(struct queue *q, struct job_entry *j, uint32_t tile)
 {
     if (job_tile_ns(j, tile) < SLOW_NS || (j->piece_points == 0 && !j->cost_is_guess))
         return false;
-    const uint32_t size = choose_size(q, j, j->piece_points > 0 ? j->piece_points : UINT32_MAX);
-    if (!is_halved(j, job_points_in(j, tile), size))
+    const uint32_t wanted = j->piece_points > 0 ? to_points(j->piece_points) : UINT32_MAX;
+    if (!is_halved(j, job_points_in(j, tile), choose_size(q, j, wanted, 1)))
         return false;
     piece_cut_tile(q, j, tile);
     return true;
@@ -94,14 +106,19 @@ struct split_tile *split_leased_tile(struct queue *q, struct job_entry *j, uint3
     return piece_cut_tile(q, j, tile);
 }
 
-/* --- measurements ---------------------------------------------------------------------------- */
-
-static uint32_t to_points(double points)
+void split_recall_piece(struct queue *q, const struct job_entry *j, struct queue_piece piece)
 {
-    return (uint32_t)fmin(fmax(points, 1), UINT32_MAX);
+    for (struct lease *l = j->leases, *next; l; l = next) {
+        next = l->job_next;
+        if (l->first_tile == piece.tile && l->first == piece.first && l->count == piece.count &&
+            l->pending > 0)
+            lease_recall_tile(q, l, piece.tile);
+    }
 }
 
-static void set_size(struct queue *q, struct job_entry *j, struct split_tile *s, uint32_t points)
+/* --- measurements ---------------------------------------------------------------------------- */
+
+static void set_size(struct queue *q, struct job_entry *j, struct split_tile *s, double points)
 {
     if (j->piece_points == 0)
         ready_note_work(q); /* idle workers may now have suspect pieces */
@@ -114,15 +131,15 @@ static void interrupt_piece(struct queue *q, struct job_entry *j, struct lease *
 {
     struct split_tile *s = piece_find_tile(j, l->first_tile);
     struct piece *p = piece_find(s, l->first, l->count);
-    lease_recall_tile(q, l, l->first_tile);
+    split_recall_piece(q, j, (struct queue_piece){s->tile, p->first, p->count});
     p->is_suspect = false;
     p->deaths = 0;
-    piece_split(q, s, p, split_size(q, j, s));
+    piece_split(q, s, p, split_size(q, j, s, worker_find(q, l->worker)));
 }
 
 /* Splits the first `running` tiles of the lease, and takes the others back. */
 static void interrupt_tiles(struct queue *q, struct job_entry *j, struct lease *l, uint32_t running,
-                            uint32_t piece_points)
+                            double piece_points)
 {
     for (uint32_t i = 0; l->pending > 0; i++) {
         const uint32_t tile = lease_first_pending(l);
@@ -131,7 +148,7 @@ static void interrupt_tiles(struct queue *q, struct job_entry *j, struct lease *
             continue;
         }
         struct split_tile *s = split_leased_tile(q, j, tile);
-        s->point_ns = l->point_ns;
+        s->point_ns = l->point_ns / worker_slowness(worker_find(q, l->worker));
         set_size(q, j, s, piece_points);
     }
 }
@@ -146,12 +163,12 @@ static void recall_unstarted(struct queue *q, const struct worker *w, const stru
     }
 }
 
-/* The duplicate of a straggler is left alone: the original may be nearly finished. */
-static bool may_split(const struct job_entry *j, const struct lease *l)
+/* Of several holders, only the one that will end first may split their work. */
+static bool may_split(const struct queue *q, const struct job_entry *j, const struct lease *l)
 {
     if (l->pending == 0 || l->point_ns <= 0 || !job_is_live(j) || l->flags & WIRE_LEASE_VERIFY)
         return false;
-    return !(l->flags & WIRE_LEASE_STRAGGLER) || !lease_elsewhere(j, l, l->first_tile);
+    return !race_is_behind(q, j, l);
 }
 
 /* Takes a slow joint lease back if workers have joined since, which could share its tiles. */
@@ -159,7 +176,7 @@ static bool dissolve_joint(struct queue *q, struct job_entry *j, struct lease *l
 {
     const double left_ns = ((double)l->pending_points - lease_solved_points(l)) * l->point_ns;
     if (!lease_is_joint(l) || (l->is_lockstep && l->pending_points <= JOB_NARROW_LANES) ||
-        split_count_joint(q, j) > l->pending / 2 ||
+        lease_is_copy(l) || split_count_joint(q, j) > l->pending / 2 ||
         left_ns < fmax(SLOW_NS, LEFT_TIMES * lease_unsaved_ns(l, j)))
         return false;
     while (l->pending > 0)
@@ -171,7 +188,7 @@ static bool dissolve_joint(struct queue *q, struct job_entry *j, struct lease *l
 static bool review_lease(struct queue *q, const struct worker *w, struct lease *l)
 {
     struct job_entry *j = job_find(q, l->job);
-    if (!may_split(j, l))
+    if (!may_split(q, j, l))
         return false;
     j->is_lockstep = l->is_lockstep;
     if (dissolve_joint(q, j, l))
@@ -181,16 +198,19 @@ static bool review_lease(struct queue *q, const struct worker *w, struct lease *
     const double solved = lease_solved_points(l) / running;
     const double used_ns = (l->cpu_ms * 1e6 - l->results_ns) / running;
     const double setup_ns = used_ns - solved * l->point_ns;
-    const uint32_t wanted = to_points(fmax(PIECE_NS, SETUPS_MIN * setup_ns) / l->point_ns);
+    const double slowness = worker_slowness(w);
+    const double wanted = fmax(PIECE_NS * slowness, SETUPS_MIN * setup_ns) / l->point_ns;
     if (l->count) {
         struct split_tile *s = piece_find_tile(j, l->first_tile);
-        s->point_ns = l->tile_ns / l->count;
-        cost_map_note_progress(j->costs, s->tile, s->point_ns * job_points_in(j, s->tile));
+        s->point_ns = l->tile_ns / l->count / slowness;
         set_size(q, j, s, wanted);
     }
+    /* Until the slowness is confirmed, the tile may be the slow one. */
+    const double slow_ns = SLOW_NS * (speed_is_calibrated(q, w, j) ? slowness : 1);
     const double lost_ns = lease_unsaved_ns(l, j) / running;
-    if ((points - solved) * l->point_ns < fmax(SLOW_NS, LEFT_TIMES * lost_ns) ||
-        !is_halved(j, points, choose_size(q, j, wanted)))
+    const uint32_t size = choose_size(q, j, to_points(wanted / slowness), speed_weigh_thread(q, w));
+    if ((points - solved) * l->point_ns < fmax(slow_ns, LEFT_TIMES * lost_ns) ||
+        !is_halved(j, points, size))
         return false;
     if (l->count)
         interrupt_piece(q, j, l);
@@ -210,15 +230,17 @@ void split_review(struct queue *q, struct worker *w)
 void split_note_result(struct queue *q, struct job_entry *j, struct split_tile *s,
                        const struct lease *l)
 {
+    if (tile_is_shared(&j->tiles, s->tile))
+        split_recall_piece(q, j, (struct queue_piece){s->tile, l->first, l->count});
     if (l->adopted)
         return;
-    s->point_ns = l->used_ns / l->count;
+    const double slowness = worker_slowness(worker_find(q, l->worker));
+    s->point_ns = l->used_ns / l->count / slowness;
     if (l->is_suspect || j->piece_points == 0)
         return;
-    cost_map_note_cost(j->costs, s->tile, s->point_ns * job_points_in(j, s->tile));
     const double growth = fmin(fmax(PIECE_NS / l->used_ns, GROWTH_MIN), GROWTH_MAX);
-    if (l->point_ns <= 0 && growth * l->count > s->piece_points)
-        set_size(q, j, s, to_points(growth * l->count));
+    if (l->point_ns <= 0 && growth * l->count * slowness > s->piece_points)
+        set_size(q, j, s, growth * l->count * slowness);
 }
 
 /* --- pieces that outlive a broker ------------------------------------------------------------ */

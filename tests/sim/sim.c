@@ -4,7 +4,8 @@
  *   sim -v SEED             one seed, told as it happens
  *   sim slow ...            either of these with slow jobs, evictions and restores (slow.c)
  *   sim figures [SEEDS]     the figures that the queue is held to
- *   sim busy SEEDS          those with a worker that gets little processor time (busy_machine.c) */
+ *   sim busy SEEDS          those with a worker that gets little processor time (busy_machine.c)
+ *   sim unequal SEEDS       those of pools with very unequal workers (unequal_pool.c) */
 #include "tests/sim/sim.h"
 
 #include "common/base/log.h"
@@ -337,6 +338,8 @@ int main(int argc, char **argv)
         return figures_print(argc > 2 ? strtoull(argv[2], NULL, 10) : 60) > 0;
     if (argc == 3 && strcmp(argv[1], "busy") == 0)
         return busy_machine_print_figures(strtoull(argv[2], NULL, 10)) > 0;
+    if (argc == 3 && strcmp(argv[1], "unequal") == 0)
+        return unequal_pool_print_figures(strtoull(argv[2], NULL, 10)) > 0;
     if (argc == 3 && strcmp(argv[1], "-v") == 0) {
         struct totals t = {0};
         play(strtoull(argv[2], NULL, 10), true, &t);

@@ -352,6 +352,9 @@ int shared_pool_print_figures(uint64_t seeds);
 /* busy_machine.c: the figures of jobs whose worker gets little processor time. */
 int busy_machine_print_figures(uint64_t seeds);
 
+/* unequal_pool.c: the figures of pools whose workers differ widely in speed. */
+int unequal_pool_print_figures(uint64_t seeds);
+
 /* figures.c */
 struct sim *figures_begin(uint64_t seed, uint32_t workers, uint32_t threads); /* without faults */
 bool figures_end(struct sim *s); /* false: the judge has found a fault */

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import resource
+import signal
 import socket
 import subprocess
 import time
@@ -24,6 +25,7 @@ from house import (
     read_folder,
     read_megabytes,
     said_by,
+    stopped,
     threads,
     until,
 )
@@ -123,6 +125,32 @@ class Crowd(House):
         self.client("cancel", self.submit(REAL))
         self.assertIsNone(worker.poll())
         self.assertIsNone(broker.poll())
+
+    def test_a_client_waits_for_a_busy_broker_and_tells_it_from_an_absent_one(self):
+        self.assertIn("no broker answers", self.client("--connect-timeout", "100ms", "list", code=7).stderr)
+        broker = self.broker()
+        broker.send_signal(signal.SIGSTOP)  # the kernel still queues connections for it
+        self.addCleanup(broker.send_signal, signal.SIGCONT)
+        until(lambda: stopped(broker.pid), "the broker stands still")
+        patient = self.start(program("hillsweep"), "--broker", self.endpoint, "list")
+        worker = self.worker()
+        said = self.client("--connect-timeout", "4s", "list", code=7).stderr
+        self.assertIn("accepts connections but does not answer", said)
+        self.assertNotIn("start `hillsweep-broker`", said)
+        until(lambda: "it may be busy" in said_by(worker), "the worker names the cause too")
+        broker.send_signal(signal.SIGCONT)
+        self.assertEqual(patient.wait(HANGS_S), 0, said_by(patient))
+
+    def test_a_worker_that_joins_last_replaces_those_that_get_no_processor_time(self):
+        job = driven(tiles=[2, 1])
+        self.client("run", self.write_job(job), "-o", "calm", "-j", "1", broker=False)
+        self.broker()
+        starved = [start_held_worker(self, 0) for _ in range(8)]
+        self.submit(job)
+        until(lambda: sum("is held" in said_by(worker) for worker in starved) >= 6, "each tile has three holders")
+        self.worker()
+        self.client("wait", "1")
+        self.assertTrue(as_stored(self.results(1)) == as_stored(read_folder(self.path("calm"))))
 
     def test_a_client_is_answered_beside_10000_connections(self):
         count = 10000

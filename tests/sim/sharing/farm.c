@@ -184,7 +184,7 @@ struct wire_list farm_progress(struct farm *f, uint32_t worker, int64_t now_us)
             p.points_done +=
                 (uint32_t)(tile_points(f, l) * (now_us - t->from_us) / (t->to_us - t->from_us));
         }
-        p.cpu_ms = (uint32_t)(cpu_us / 1000);
+        p.milestones = p.cpu_ms = (uint32_t)(cpu_us / 1000);
         f->progress = mem_resize(f->progress, n + 1, sizeof *f->progress);
         f->progress[n++] = p;
     }

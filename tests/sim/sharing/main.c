@@ -12,10 +12,15 @@
 #define SHARE_MOST     1.2
 #define ETA_GOOD_LEAST 0.95
 
+/* No pool may take longer than this multiple of its fastest worker's time, plus the allowance. */
+constexpr double TIME_FACTOR = 1.3;
+constexpr double ALLOWANCE_S = 5;
+
 static const char usage[] =
-    "usage: sharing [steep] SEEDS [FIRST]\n"
+    "usage: sharing [steep|unequal] SEEDS [FIRST]\n"
     "Plays SEEDS scenarios from seed FIRST (default 1). A single scenario "
-    "is shown job by job.\nsteep: a small job in which a few tiles have most of the cost.\n";
+    "is shown job by job.\nsteep: a small job in which a few tiles have most of the cost.\n"
+    "unequal: one job on very unequal workers, compared with the fastest one alone.\n";
 
 static bool parse_count(const char *text, uint64_t *count)
 {
@@ -43,17 +48,46 @@ static const char *verdict(bool kept)
     return kept ? "" : "  MISSED";
 }
 
+static struct outcome play_unequal(uint64_t seed, bool is_alone, bool verbose)
+{
+    struct scenario s;
+    scenario_init_unequal(&s, seed, is_alone);
+    const struct outcome o = play_scenario(&s, verbose);
+    scenario_fini(&s);
+    return o;
+}
+
+static bool judge_unequal(uint64_t first, uint64_t seeds)
+{
+    double worst_s = 0;
+    for (uint64_t seed = first; seed < first + seeds; seed++) {
+        const struct outcome alone = play_unequal(seed, true, seeds == 1);
+        const struct outcome all = play_unequal(seed, false, seeds == 1);
+        const double delay_s = all.end_s - TIME_FACTOR * alone.end_s;
+        if (delay_s > ALLOWANCE_S || seeds == 1)
+            printf("seed %" PRIu64 ": %.1f s, and %.1f s alone\n", seed, all.end_s, alone.end_s);
+        worst_s = fmax(worst_s, delay_s);
+    }
+    printf("a pool takes at most %.2f s beyond %.1f times its fastest worker's time (bound: %.0f s)"
+           "%s\n",
+           worst_s, TIME_FACTOR, ALLOWANCE_S, verdict(worst_s <= ALLOWANCE_S));
+    return worst_s <= ALLOWANCE_S;
+}
+
 int main(int argc, char **argv)
 {
     uint64_t seeds, first = 1;
     const bool is_steep = argc > 1 && strcmp(argv[1], "steep") == 0;
-    argc -= is_steep;
-    argv += is_steep;
+    const bool is_unequal = argc > 1 && strcmp(argv[1], "unequal") == 0;
+    argc -= is_steep || is_unequal;
+    argv += is_steep || is_unequal;
     if (argc < 2 || argc > 3 || !parse_count(argv[1], &seeds) ||
         (argc == 3 && !parse_count(argv[2], &first))) {
         fputs(usage, stderr);
         return 2;
     }
+    if (is_unequal)
+        return judge_unequal(first, seeds) ? 0 : 1;
     struct outcome all = {.share_least = 1, .share_most = 1};
     for (uint64_t seed = first; seed < first + seeds; seed++) {
         const struct outcome o = play_seed(seed, is_steep, seeds == 1);

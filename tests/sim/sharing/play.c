@@ -151,6 +151,7 @@ static struct outcome judge_all(const struct play *p, bool verbose)
     const struct scenario *s = p->scenario;
     struct outcome o = {.share_least = 1, .share_most = 1, .wasted = p->wasted_us / p->used_us};
     double equal_us = 0;
+    o.end_s = (double)p->now_us / SECOND_US;
     for (uint32_t i = 0; i < s->job_count; i++)
         judge_job(p, i, verbose, &o);
     for (uint32_t owner = 0; owner < s->owner_count; owner++)
@@ -275,6 +276,9 @@ static void perform_action(struct play *p, const struct queue_action *a)
 static void handle_event(struct play *p, const struct event *e)
 {
     switch (e->type) {
+    case EVENT_JOIN:
+        join_worker(p, e->worker);
+        break;
     case EVENT_SUBMIT:
         submit_job(p, e->job);
         break;
@@ -316,7 +320,7 @@ struct outcome play_scenario(struct scenario *s, bool verbose)
     p->queue = scheduler_create(&config, 0);
     p->farm = farm_create(s, p);
     for (uint32_t i = 0; i < s->worker_count; i++)
-        join_worker(p, i);
+        schedule_after(p, s->workers[i].join_us, EVENT_JOIN, (struct event){.worker = i});
     for (uint32_t i = 0; i < s->job_count; i++)
         schedule_after(p, s->jobs[i].submit_us, EVENT_SUBMIT, (struct event){.job = i + 1});
     schedule_after(p, TICK_US, EVENT_TICK, (struct event){0});

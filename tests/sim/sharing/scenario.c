@@ -194,7 +194,7 @@ void scenario_init_steep(struct scenario *s, uint64_t seed)
     s->worker_count = between(s, 1, 2);
     s->workers = mem_alloc(s->worker_count, sizeof *s->workers);
     for (uint32_t i = 0; i < s->worker_count; i++)
-        s->workers[i] = (struct planned_worker){between(s, 1, 2), 1, uniform(s, 0.3, 1)};
+        s->workers[i] = (struct planned_worker){between(s, 1, 2), 1, uniform(s, 0.3, 1), 0};
     struct planned_job *j = s->jobs;
     *j = (struct planned_job){.column_blocks = between(s, 1, 2), .side = 16};
     j->row_blocks = between(s, 24, 64) / j->column_blocks;
@@ -209,6 +209,45 @@ void scenario_init_steep(struct scenario *s, uint64_t seed)
         j->total_us += (double)j->tile_us[t];
     }
     j->prior_us = j->total_us / tiles * log_uniform(s, 0.2, 5);
+}
+
+static int compare_joins(const void *x, const void *y)
+{
+    const struct planned_worker *a = x, *b = y;
+    if (a->join_us != b->join_us)
+        return a->join_us < b->join_us ? -1 : 1;
+    return (a->slowness > b->slowness) - (a->slowness < b->slowness);
+}
+
+/* The workers that are not late join in a random order before the job is submitted. */
+static void draw_unequal_workers(struct scenario *s, uint32_t threads, double alone_us)
+{
+    const double range = log_uniform(s, 3, RANGE), least = between(s, 0, 1) ? 1 : range;
+    const double fastest = log_uniform(s, 0.01, 1);
+    const bool has_late = between(s, 0, 1);
+    s->worker_count = (uint32_t)log_uniform(s, 2, 300);
+    s->workers = mem_alloc(s->worker_count, sizeof *s->workers);
+    for (uint32_t i = 0; i < s->worker_count; i++) {
+        struct planned_worker *w = &s->workers[i];
+        const double factor = i == 0 ? 1 : log_uniform(s, least, range);
+        w->threads = i == 0 ? threads : between(s, 1, threads);
+        w->cpu_share = pow(factor, -0.5 * between(s, 0, 2));
+        w->slowness = fastest * factor * w->cpu_share;
+        w->join_us = (int64_t)uniform(s, 0, has_late && between(s, 0, 1) ? alone_us : 1000);
+    }
+}
+
+void scenario_init_unequal(struct scenario *s, uint64_t seed, bool is_alone)
+{
+    *s = (struct scenario){.random = seed, .owner_count = 1};
+    s->random = scenario_random(s);
+    const uint32_t threads = between(s, 1, THREADS_MAX);
+    const double alone_us = log_uniform(s, 1, 100) * SECOND_US;
+    draw_unequal_workers(s, threads, alone_us);
+    add_job(s, 0, alone_us * threads / s->workers[0].slowness, log_uniform(s, 1e3, 1e4));
+    s->jobs[0].submit_us = 1000;
+    s->worker_count = is_alone ? 1 : s->worker_count;
+    qsort(s->workers, s->worker_count, sizeof *s->workers, compare_joins);
 }
 
 void scenario_fini(struct scenario *s)

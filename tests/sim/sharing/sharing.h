@@ -34,6 +34,7 @@ struct planned_worker {
     uint32_t threads;
     double slowness;  /* processor time relative to tile_us */
     double cpu_share; /* processor time per wall time of a busy thread */
+    int64_t join_us;  /* not before that of the previous worker */
 };
 
 struct scenario {
@@ -46,6 +47,9 @@ struct scenario {
 void scenario_init(struct scenario *s, uint64_t seed);
 /* One small job on a few workers. Its cost rises steeply towards one end of the sweep. */
 void scenario_init_steep(struct scenario *s, uint64_t seed);
+/* One job on up to 300 workers whose speeds differ up to 10,000 times. Some of them join late.
+ * With `is_alone`, only the fastest worker is there. */
+void scenario_init_unequal(struct scenario *s, uint64_t seed, bool is_alone);
 void scenario_fini(struct scenario *s);
 uint64_t scenario_random(void *scenario);
 
@@ -56,6 +60,7 @@ struct outcome {
     double share_least, share_most; /* of an owner's processor time, relative to an equal share */
     uint32_t etas, etas_good;       /* samples, and those within a factor of 2 */
     double wasted;                  /* the part of the processor time spent on abandoned tiles */
+    double end_s;                   /* of the last job */
     uint64_t tiles;
 };
 
@@ -65,6 +70,7 @@ struct outcome play_scenario(struct scenario *s, bool verbose);
 /* --- between play.c and farm.c --------------------------------------------------------------- */
 
 enum event_type {
+    EVENT_JOIN,      /* worker */
     EVENT_SUBMIT,    /* job */
     EVENT_LEASE,     /* reaches the worker: job, tile, count, token */
     EVENT_REMOVE,    /* ACK or DROP reaches the worker: job, tile, count */

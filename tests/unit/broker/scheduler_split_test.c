@@ -28,11 +28,12 @@ static void add_job(struct world *w, uint32_t points)
     world_act(w);
 }
 
-/* A second passes, after which the first worker has used so much processor time in all. */
-static void report_progress(struct world *w, uint32_t points, uint32_t cpu_ms, bool is_lockstep)
+/* The worker has used so much processor time on its first tile, which needs tile_ms in all. */
+static void send_progress(struct world *w, size_t worker, uint32_t points, uint32_t cpu_ms,
+                          uint32_t tile_ms, bool is_lockstep)
 {
-    const double solved = (double)points * cpu_ms / TILE_MS;
-    const struct wire_progress p = {.token = w->workers[0].held[0].token,
+    const double solved = (double)points * cpu_ms / tile_ms;
+    const struct wire_progress p = {.token = w->workers[worker].held[0].token,
                                     .milestones = cpu_ms,
                                     .cpu_ms = cpu_ms,
                                     .partial = (uint32_t)(solved * WIRE_POINT_PARTS),
@@ -40,9 +41,15 @@ static void report_progress(struct world *w, uint32_t points, uint32_t cpu_ms, b
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.hold_bytes = 1 << 20;
     m.heartbeat.progress = (struct wire_list){.count = 1, .items = &p};
-    world_advance(w, 1000);
-    scheduler_worker_heartbeat(w->q, w->now_ms, w->workers[0].number, &m);
+    scheduler_worker_heartbeat(w->q, w->now_ms, w->workers[worker].number, &m);
     world_act(w);
+}
+
+/* A second passes, after which the first worker has used so much processor time in all. */
+static void report_progress(struct world *w, uint32_t points, uint32_t cpu_ms, bool is_lockstep)
+{
+    world_advance(w, 1000);
+    send_progress(w, 0, points, cpu_ms, TILE_MS, is_lockstep);
     for (size_t i = 1; i < WORLD_WORKERS; i++)
         world_beat(w, i);
 }
@@ -86,26 +93,57 @@ static void six_points_in_lockstep_become_two_pieces(void **state)
     assert_int_equal(count_pieces(*state, 6, true), 2);
 }
 
-static size_t count_copies(const struct world *w)
+/* Two workers with a tile of four points in lockstep. */
+struct race {
+    struct world *world;
+    uint32_t helper_tile_ms; /* the second worker's processor time for the tile */
+    uint32_t cpu_ms[2];
+};
+
+/* In each second, the holder gets so much processor time. Returns the seconds in which the other
+ * worker has had a copy. */
+static unsigned run_race(struct race *r, unsigned seconds, uint32_t holder_ms)
 {
-    size_t copies = 0;
-    for (size_t i = 1; i < WORLD_WORKERS; i++)
-        copies += w->workers[i].held_count;
-    return copies;
+    struct world *w = r->world;
+    unsigned copied = 0;
+    for (unsigned i = 0; i < seconds; i++) {
+        world_advance(w, 1000);
+        send_progress(w, 0, 4, r->cpu_ms[0] += holder_ms, TILE_MS, true);
+        const bool has_copy = w->workers[1].held_count > 0;
+        r->cpu_ms[1] = has_copy ? r->cpu_ms[1] + 1000 : 0;
+        copied += has_copy;
+        if (has_copy)
+            send_progress(w, 1, 4, r->cpu_ms[1], r->helper_tile_ms, true);
+        else if (w->workers[1].alive)
+            world_beat(w, 1);
+    }
+    return copied;
 }
 
-/* The holder shares its core at first, so the tile is late once it runs at full speed. */
-static void an_advanced_tile_is_copied_only_if_its_holder_starves(void **state)
+/* The second worker joins when the first has solved half of the tile. */
+static struct race start_race(struct world *w, uint32_t helper_tile_ms)
 {
-    struct world *w = *state;
-    uint32_t cpu_ms = 0;
-    start_job(w, 4);
-    while (cpu_ms < TILE_MS * 9 / 10)
-        report_progress(w, 4, cpu_ms += cpu_ms < TILE_MS * 3 / 4 ? 400 : 1000, true);
-    assert_int_equal(count_copies(w), 0);
-    for (int second = 0; second < 30; second++)
-        report_progress(w, 4, cpu_ms += 10, true);
-    assert_true(count_copies(w) > 0);
+    struct race r = {.world = w, .helper_tile_ms = helper_tile_ms};
+    add_job(w, 4);
+    world_hello(w, 0);
+    world_store(w, 0);
+    run_race(&r, TILE_MS / 2000, 1000);
+    world_hello(w, 1);
+    return r;
+}
+
+static void an_equal_worker_is_probed_once_and_helps_only_if_the_holder_starves(void **state)
+{
+    struct race r = start_race(*state, TILE_MS);
+    assert_in_range(run_race(&r, 5, 1000), 1, 3);
+    assert_int_equal(run_race(&r, 15, 1000), 0);
+    assert_in_range(run_race(&r, 30, 10), 20, 30);
+}
+
+static void a_faster_worker_keeps_its_copy(void **state)
+{
+    struct race r = start_race(*state, TILE_MS / 4);
+    assert_int_equal(run_race(&r, 12, 1000), 12);
 }
 
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, world_setup, world_teardown)
@@ -116,7 +154,8 @@ int main(void)
         IN_WORLD(separate_points_get_a_worker_each),
         IN_WORLD(four_points_in_lockstep_are_not_interrupted),
         IN_WORLD(six_points_in_lockstep_become_two_pieces),
-        IN_WORLD(an_advanced_tile_is_copied_only_if_its_holder_starves),
+        IN_WORLD(an_equal_worker_is_probed_once_and_helps_only_if_the_holder_starves),
+        IN_WORLD(a_faster_worker_keeps_its_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

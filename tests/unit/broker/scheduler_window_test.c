@@ -117,26 +117,37 @@ static void test_results_larger_than_a_share_of_the_budget_get_through(void **st
     world_assert_whole(w, job);
 }
 
+/* Five workers begin a result each. Five such results fit the budget, and not a sixth. */
+static void take_the_budget(struct world *w, uint64_t sent[static 5])
+{
+    for (size_t i = 0; i < 5; i++)
+        world_hello(w, i);
+    world_store(w, 0);
+    for (size_t i = 0; i < 5; i++) {
+        assert_in_range(w->workers[i].window, 1, 64 << 10); /* it may be slow */
+        assert_true(send_part(w, i, &sent[i]));
+        assert_true(w->workers[i].window >= 512 * 512 * 25);
+    }
+}
+
 /* The last one gets what is left of the budget, and uses it up while there is no room. */
 static void test_who_has_used_up_a_short_window_is_told_of_room(void **state)
 {
     struct world *w = *state;
     struct world_worker *last = &w->workers[5];
     uint64_t sent[WORLD_WORKERS] = {0};
-    big_job(w, 25); /* 6.5 MB a tile: five of them fit the budget, and not a sixth */
-    for (size_t i = 0; i < 5; i++)
-        world_hello(w, i);
-    world_store(w, 0);
+    big_job(w, 25);
+    take_the_budget(w, sent);
     do
         assert_true(send_part(w, 0, &sent[0]));
     while (sent[0] > 0); /* now it is in storage */
     world_hello(w, 5);
     world_store(w, 0);
     assert_int_equal(last->held_count, 1);
-    uint64_t window = last->window;
-    assert_true(window > 0 && window < 512 * 512 * 25);
     while (send_part(w, 5, &sent[5]))
         ;
+    uint64_t window = last->window;
+    assert_true(window > 0 && window < 512 * 512 * 25);
     assert_int_equal(last->sent, window);
     world_store(w, WORLD_HELD);
     assert_true(last->window > window);
@@ -156,18 +167,18 @@ static void test_windows_that_nobody_uses_do_not_stop_the_others(void **state)
 {
     struct world *w = *state;
     struct err err;
-    uint64_t sent = 0;
+    uint64_t sent = 0, begun[5] = {0};
     uint32_t job = big_job(w, 25), other = big_job(w, 25);
-    for (size_t i = 0; i < 5; i++)
-        world_hello(w, i);
     assert_int_equal(scheduler_job_pause(w->q, w->now_ms, other, &err), 0);
     world_act(w);
-    world_store(w, 0);
+    take_the_budget(w, begun);
     for (size_t i = 0; i < 5; i++) {
         world_beat(w, i);
         cannot_do(w, i, other);
     }
     assert_int_equal(scheduler_job_cancel(w->q, w->now_ms, job, &err), 0);
+    for (size_t i = 0; i < 5; i++)
+        scheduler_parts_dropped(w->q, w->now_ms, w->workers[i].number, begun[i]);
     assert_int_equal(scheduler_job_resume(w->q, w->now_ms, other, &err), 0);
     world_act(w);
     world_hello(w, 5); /* the others have all the budget, and nothing to send */
