@@ -75,7 +75,8 @@ bool trial_plan(const struct trial *t, struct trial_variant *v)
     if (plan_create(&v->job, NULL, &v->plan, NULL) != 0)
         return false;
     executor_init(&v->executor, v->plan);
-    return part_may_interleave(t->job, v->plan) && part_is_pointwise(t->job, v->plan);
+    return part_may_interleave(t->job, v->plan) && part_is_pointwise(t->job, v->plan) &&
+           (t->job->points != NULL || !plan_composes_maps(v->plan));
 }
 
 void trial_choose_points(struct trial *t, size_t count)

@@ -55,7 +55,15 @@ static size_t count_neighbours(const struct point_table *t, size_t first, size_t
     return count;
 }
 
-struct run *runs_find(const struct plane *plane, const struct point_table *t)
+/* Returns the position of a point in the last run if it fits there, and otherwise 0. */
+static size_t find_free_position(const struct runs *r, uint64_t grid_index, size_t inner_index)
+{
+    const uint64_t distance = r->count > 0 ? grid_index - r->run[r->count - 1].grid_index : 0;
+    return distance < RUN_LENGTH && distance <= inner_index ? (size_t)distance : 0;
+}
+
+static struct run *find_runs(const struct plane *plane, const struct point_table *t,
+                             bool is_aligned)
 {
     const uint64_t stride = plane->stride[plane->axis[INNER]];
     size_t slots = 1;
@@ -69,7 +77,9 @@ struct run *runs_find(const struct plane *plane, const struct point_table *t)
         if (i == 0 || place.index[INNER] == plane->count[INNER] ||
             t->grid_index[i] != t->grid_index[i - 1] + stride)
             place = plane_locate(plane, t->grid_index[i]);
-        const size_t position = place.index[INNER] % RUN_LENGTH;
+        const size_t position = is_aligned || stride > 1
+                                    ? place.index[INNER] % RUN_LENGTH
+                                    : find_free_position(&r, t->grid_index[i], place.index[INNER]);
         struct run *run = find_run(&r, slot, slots, t->grid_index[i] - position * stride);
         run->place = place;
         run->place.index[INNER] -= position;
@@ -85,4 +95,14 @@ struct run *runs_find(const struct plane *plane, const struct point_table *t)
     }
     add_run(&r, 0);
     return r.run;
+}
+
+struct run *runs_find(const struct plane *plane, const struct point_table *t)
+{
+    return find_runs(plane, t, true);
+}
+
+struct run *runs_find_unaligned(const struct plane *plane, const struct point_table *t)
+{
+    return find_runs(plane, t, false);
 }

@@ -21,5 +21,7 @@ struct run {
 /* Returns the owned runs in the order of their first points, followed by one of length 0. The grid
  * indices of the table must increase. */
 struct run *runs_find(const struct plane *plane, const struct point_table *t);
+/* The same, but runs along the last axis may begin anywhere, so a narrow tile needs fewer. */
+struct run *runs_find_unaligned(const struct plane *plane, const struct point_table *t);
 
 #endif

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+/* The square of a tiny signal underflows, and so does its error. */
+constexpr double SQUARE_UNDERFLOW = 0x1p-1000;
+
 struct moment_signal *moment_create(size_t lanes)
 {
     const size_t alignment = _Alignof(struct moment_signal);
@@ -30,5 +33,7 @@ struct signal_rows moment_transform(struct moment_signal *m, const struct observ
     if (ob->what->moment == 1)
         return first;
     ob->owner->kernel->square(&first, square, m->square_error);
+    for (size_t lane = 0; lane < x->lanes; lane++)
+        m->square_error[lane] += x->error[lane] > 0 ? SQUARE_UNDERFLOW : 0;
     return (struct signal_rows){square, m->square_error, 2 * x->order, x->lanes};
 }

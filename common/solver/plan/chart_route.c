@@ -113,12 +113,24 @@ void chart_route_fini(struct chart_route *route)
     propagator_destroy(route->propagator);
 }
 
-double chart_route_forecast(const struct chart_request *r, bool *uses_maps)
+static struct chart_choice find_choice(const struct chart_request *r)
 {
+    if (atomic_load(&r->plan->is_chosen))
+        return r->plan->choice;
     struct chart_route route = {};
     struct chart_choice choice;
     (void)choose(&route, r, &choice, &(struct progress){}); /* nothing can stop it */
     chart_route_fini(&route);
-    *uses_maps = choice.maps.share < 1;
-    return isnan(choice.share) ? interpolant_forecast_share(r->maps.problem) : choice.share;
+    return choice;
+}
+
+double chart_route_forecast(const struct chart_request *r)
+{
+    const double share = find_choice(r).share;
+    return isnan(share) ? interpolant_forecast_share(r->maps.problem) : share;
+}
+
+bool chart_route_composes_maps(const struct chart_request *r)
+{
+    return find_choice(r).maps.share < 1;
 }

@@ -35,8 +35,8 @@ struct chart_route {
                                    const struct progress *progress);
 void chart_route_fini(struct chart_route *route);
 
-/* Returns the cost of a point in the middle of the grid over that of integrating it, and writes
- * whether it comes from maps. */
-double chart_route_forecast(const struct chart_request *r, bool *uses_maps);
+/* Returns the cost of a point in the middle of the grid over that of integrating it. */
+double chart_route_forecast(const struct chart_request *r);
+bool chart_route_composes_maps(const struct chart_request *r);
 
 #endif

@@ -50,5 +50,9 @@ struct chart_forecast {
     bool is_first;      /* no other method precedes it */
 };
 struct chart_forecast model_plan_forecast_chart(const struct model_plan *plan);
+/* Whether that method is PROPAGATOR_NAME. */
+bool model_plan_composes_maps(const struct model_plan *plan);
+/* A quick test of whether it could be. */
+bool model_plan_is_linear_chart(const struct model_plan *plan);
 
 #endif

@@ -15,6 +15,7 @@ constexpr size_t SHARED_BYTES_MAX = 256 << 20;
 struct construction {
     const struct cell_maps_request *request;
     size_t groups;
+    size_t bytes_left;           /* for the groups that are built here */
     struct map_builder *builder; /* NULL until a group is built here */
 };
 
@@ -30,7 +31,9 @@ static int build_group(void *construction, size_t group, struct buf *out,
                                        1 + (group + 1) * count / c->groups};
     if (c->builder == nullptr)
         c->builder = map_builder_create(r->mesh, r->pieces, r->isa);
-    return map_builder_run(c->builder, pieces, r->bytes_max, out, progress);
+    const int status = map_builder_run(c->builder, pieces, c->bytes_left, out, progress);
+    c->bytes_left = out->len > 0 ? c->bytes_left - find_min(out->len, c->bytes_left) : 0;
+    return status;
 }
 
 /* ---- the items ---- */
@@ -128,7 +131,7 @@ static void list_items(struct cell_maps *m, const struct linear_system *s)
 int cell_maps_create(const struct cell_maps_request *r, struct cell_maps **out,
                      const struct progress *progress)
 {
-    struct construction c = {r, find_min(r->pieces->count - 1, GROUPS_MAX), nullptr};
+    struct construction c = {r, find_min(r->pieces->count - 1, GROUPS_MAX), r->bytes_max, nullptr};
     struct cell_maps *m = mem_alloc(1, sizeof *m);
     const double *end = r->mesh->course->final_time;
     *m = (struct cell_maps){.final_time = {end[0], end[1]},

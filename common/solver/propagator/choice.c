@@ -130,6 +130,15 @@ static bool may_improve(const struct map_request *r, const struct linear_system 
                fmin(best->share, r->share_max);
 }
 
+bool map_choice_is_possible(const struct model_problem *problem)
+{
+    struct linear_system *system[3] = {};
+    const bool is_possible = is_chart(problem) && find_systems(problem, system);
+    for (size_t k = 0; k < 3; k++)
+        linear_system_destroy(system[k]);
+    return is_possible;
+}
+
 int map_choice_make(const struct map_request *r, struct map_choice *out,
                     const struct progress *progress)
 {

@@ -23,6 +23,9 @@ struct map_choice {
     struct point_effort integration;
 };
 
+/* Whether the problem has the form that maps need, whatever they would cost. */
+bool map_choice_is_possible(const struct model_problem *problem);
+
 /* Returns -1 if the progress callback stopped it. */
 [[nodiscard]] int map_choice_make(const struct map_request *r, struct map_choice *out,
                                   const struct progress *progress);

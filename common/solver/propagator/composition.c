@@ -219,27 +219,6 @@ static void move_origin(struct signal_lanes *first, struct signal_lanes *second)
     }
 }
 
-static void finish_signals(struct composition *c)
-{
-    const struct peak_run run = {c->maps, c->basis, c->room, c->lanes};
-    const struct linear_system *s = c->system;
-    for (size_t k = 0; k < s->signal_count; k++) {
-        struct signal_lanes *own = &c->signal[k];
-        if (s->signal[k].use == SIGNAL_PEAK)
-            peaks_find(&c->peaks, &run, k, &own->features, &own->value, &own->error);
-        if (s->signal[k].first_moment != SIZE_MAX)
-            move_origin(&c->signal[s->signal[k].first_moment], own);
-    }
-    for (size_t k = 0; k < s->signal_count; k++)
-        if (s->signal[k].use != SIGNAL_VALUES)
-            store_value(c, k, 0);
-    for (size_t j = 0; j < c->table->model->observable_count; j++)
-        FOR_EACH_LANE (lane, c->table->model->observable[j].kind == OBSERVE_END ? c->lanes : 0) {
-            c->table->observed[j].value[c->run->point[lane]] = c->maps->final_time[0];
-            c->table->observed[j].error[c->run->point[lane]] = c->maps->final_time[1];
-        }
-}
-
 /* The largest value at the end of a piece is a lower bound on the peak of a state. A first moment
  * is judged by the second. */
 static bool meets_tolerance(const struct composition *c, size_t signal, size_t lane)
@@ -256,20 +235,58 @@ static bool meets_tolerance(const struct composition *c, size_t signal, size_t l
            c->signal[signal].verdict.error.lane[lane] <= m->tolerance * peak + atol;
 }
 
-static uint32_t select_accurate(struct composition *c)
+/* Returns those of the lanes on which a complete signal is accurate. */
+static uint32_t keep_accurate(const struct composition *c, size_t signal, uint32_t lanes)
 {
-    uint32_t accurate = c->lanes, small = 0;
-    for (size_t k = 0; k < c->system->signal_count; k++)
-        accurate &= ~c->signal[k].verdict.undefined, small |= c->signal[k].verdict.small;
-    FOR_EACH_LANE (lane, accurate & small) {
-        bool holds = true;
-        for (size_t k = 0; holds && k < c->system->signal_count; k++)
-            holds = meets_tolerance(c, k, lane);
-        if (holds)
-            holds = output_check_point(c->check, c->table, c->run->point[lane]) == OUTPUTS_ACCURATE;
-        accurate &= ~((uint32_t)!holds << lane);
+    lanes &= ~c->signal[signal].verdict.undefined;
+    FOR_EACH_LANE (lane, lanes & c->signal[signal].verdict.small)
+        lanes &= ~((uint32_t)!meets_tolerance(c, signal, lane) << lane);
+    return lanes;
+}
+
+/* Returns the accurate lanes. The peaks come last, because only those lanes need their search. */
+static uint32_t finish_signals(struct composition *c)
+{
+    const struct linear_system *s = c->system;
+    struct peak_run run = {c->maps, c->basis, c->room, c->lanes};
+    for (size_t k = 0; k < s->signal_count; k++)
+        if (s->signal[k].first_moment != SIZE_MAX)
+            move_origin(&c->signal[s->signal[k].first_moment], &c->signal[k]);
+    for (size_t k = 0; k < s->signal_count; k++) {
+        if (s->signal[k].use == SIGNAL_MEAN)
+            store_value(c, k, 0);
+        run.lanes = keep_accurate(c, k, run.lanes);
     }
-    return accurate;
+    for (size_t k = 0; k < s->signal_count && run.lanes != 0; k++) {
+        struct signal_lanes *own = &c->signal[k];
+        if (s->signal[k].use != SIGNAL_PEAK)
+            continue;
+        peaks_find(&c->peaks, &run, k, &own->features, &own->value, &own->error);
+        store_value(c, k, 0);
+        run.lanes = keep_accurate(c, k, run.lanes);
+    }
+    return run.lanes;
+}
+
+static void store_final_time(const struct composition *c)
+{
+    for (size_t j = 0; j < c->table->model->observable_count; j++)
+        FOR_EACH_LANE (lane, c->table->model->observable[j].kind == OBSERVE_END ? c->lanes : 0) {
+            c->table->observed[j].value[c->run->point[lane]] = c->maps->final_time[0];
+            c->table->observed[j].error[c->run->point[lane]] = c->maps->final_time[1];
+        }
+}
+
+/* An output may need more digits of a small value than the tolerance gives it. */
+static uint32_t check_outputs(struct composition *c, uint32_t lanes)
+{
+    uint32_t small = 0;
+    for (size_t k = 0; k < c->system->signal_count; k++)
+        small |= c->signal[k].verdict.small;
+    FOR_EACH_LANE (lane, lanes & small)
+        if (output_check_point(c->check, c->table, c->run->point[lane]) != OUTPUTS_ACCURATE)
+            lanes &= ~((uint32_t)1 << lane);
+    return lanes;
 }
 
 uint32_t composition_run(struct composition *c, struct cell_maps *maps, const struct run *run,
@@ -288,6 +305,6 @@ uint32_t composition_run(struct composition *c, struct cell_maps *maps, const st
             add_to_mean(c, item);
         else
             peaks_add_piece(&c->peaks, maps, c->state.x, find_state_errors(c));
-    finish_signals(c);
-    return select_accurate(c);
+    store_final_time(c);
+    return check_outputs(c, finish_signals(c));
 }

@@ -128,6 +128,20 @@ static bool precedes(const struct course *c, double time, double other)
     return c->direction * (other - time) > instant_radius(time, c->initial_time);
 }
 
+/* Returns the number of values up to the instant of this time. */
+static size_t count_values(const struct course *c, const struct course_times *t, double time)
+{
+    size_t low = 0;
+    for (size_t high = t->count; low < high;) {
+        const size_t middle = (low + high) / 2;
+        if (precedes(c, time, t->time[middle]))
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
 /* Returns false if the window is empty. Clips its edges, and orders them as they are passed. */
 static bool clip_window(struct course *c, size_t signal, const struct edge span[2],
                         struct edge edge[2])
@@ -306,6 +320,20 @@ static bool add_windows(struct course *c, struct edge (*edge)[2])
     return holds;
 }
 
+/* Whether a value lies so near an event that the error of the event's time leaves their order open.
+ */
+static bool has_undecided_value(const struct course *c)
+{
+    for (const struct course_step *step = c->step; step < c->step + c->step_count; step++)
+        for (size_t k = 0; step->event != COURSE_NO_EVENT && k < c->system->signal_count; k++) {
+            const double reach = c->direction * step->time_error;
+            if (count_values(c, &c->times[k], step->end + reach) >
+                count_values(c, &c->times[k], step->end))
+                return true;
+        }
+    return false;
+}
+
 int course_solve(struct course *c, const double *point, const struct progress *progress)
 {
     const size_t bytes = c->system->model->parameter_count * sizeof *point;
@@ -325,7 +353,7 @@ int course_solve(struct course *c, const double *point, const struct progress *p
         return -1;
     if (steps > 0)
         list_steps(c, edge[0][0].error, last);
-    if (steps > 0 && !add_windows(c, edge))
+    if (steps > 0 && (has_undecided_value(c) || !add_windows(c, edge)))
         c->step_count = 0;
     c->is_solved = true;
     return 0;
@@ -345,20 +373,6 @@ void course_enclose(const struct course *c, const struct course_step *step, cons
             k++;
         else
             track_enclose(t, whole, i, fraction, value + i * stride, width + i * stride);
-}
-
-/* Returns the number of values up to the instant of this time. */
-static size_t count_values(const struct course *c, const struct course_times *t, double time)
-{
-    size_t low = 0;
-    for (size_t high = t->count; low < high;) {
-        const size_t middle = (low + high) / 2;
-        if (precedes(c, time, t->time[middle]))
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    return low;
 }
 
 static bool is_initial(const struct course_step *step)

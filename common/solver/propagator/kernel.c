@@ -4,7 +4,7 @@
 #include "common/simd/vector.h"
 
 #define INLINE        [[gnu::always_inline]] static inline
-#define FOR_FEW(i, n) _Pragma("GCC unroll 16") for (size_t i = 0; (i) < (n); (i)++)
+#define FOR_FEW(i, n) _Pragma("GCC unroll 17") for (size_t i = 0; (i) < (n); (i)++)
 #define FOR_LANES(at) for (size_t at = 0; (at) < ROW_LANES; (at) += WIDTH)
 
 /* So many independent sums hide the latency of an addition. */
@@ -317,6 +317,12 @@ INLINE vector round_down_to_power(vector x)
     return (vector)((bits)x & 0x7ff0000000000000);
 }
 
+/* Returns the square root within 7 %. */
+INLINE vector estimate_root(vector x)
+{
+    return (vector)(((bits)x >> 1) + 0x1ff8000000000000);
+}
+
 INLINE vector invert_power(vector power)
 {
     return (vector)(0x7fe0000000000000 - (bits)power);
@@ -361,11 +367,11 @@ INLINE void apply_map(const struct carried_state *s, const struct lane_map *map,
 INLINE void advance_lanes(const struct carried_state *s, const struct lane_map *map, size_t n,
                           size_t at)
 {
-    vector error[LINEAR_STATES_MAX], fed[LINEAR_STATES_MAX], sum = {};
+    vector error[LINEAR_STATES_MAX], fed[LINEAR_STATES_MAX], sum = {}, trace = {};
     vector product[LINEAR_STATES_MAX][LINEAR_STATES_MAX];
     apply_map(s, map, n, at, error);
     for (size_t i = 0; i < n; i++) {
-        sum += error[i], fed[i] = all(0);
+        sum += error[i], trace += get(s->form + i * (n + 1), at), fed[i] = all(0);
         for (size_t j = 0; j < n; j++) {
             fed[i] += map->feedback[i * n + j] * get(s->form + j * (n + 1), at);
             vector entry = get(map->entry[i * (n + 1)], at) * get(s->form + j, at);
@@ -374,6 +380,7 @@ INLINE void advance_lanes(const struct carried_state *s, const struct lane_map *
             product[i][j] = entry;
         }
     }
+    sum += estimate_root(absolute(trace)) * get(s->scale, at);
     const vector scale = round_down_to_power(sum), inverse = invert_power(scale);
     const vector ratio = larger(all(RESCALING_MIN), get(s->scale, at) * inverse);
     put(s->scale, at, scale);
@@ -542,7 +549,102 @@ static void enclose_peak(const struct lane_features *z, const struct row *factor
     }
 }
 
-ISA_DEFINE(propagator_kernel) = {multiply,     copy_rows,     write_basis,  add_term,
-                                 take_step,    sample,        start,        advance,
-                                 bound_errors, form_features, combine,      judge,
-                                 raise_peaks,  bound_peak,    enclose_peak, find_reaching};
+/* ---- the maximum of an arc ---- */
+
+/* An arc is sampled at the ends of so many equal intervals. */
+constexpr size_t ARC_INTERVALS = 16;
+constexpr double ARC_SPACING = 2.0 / ARC_INTERVALS;
+constexpr int NEWTON_STEPS = 3;
+
+/* A polynomial near the place x, with the sign that makes its best sample a maximum. */
+struct summit {
+    vector x, sign;
+    vector value, slope, curvature;
+};
+
+INLINE double place_sample(size_t j)
+{
+    return (double)j * ARC_SPACING - 1;
+}
+
+INLINE struct summit sample_arc(const struct row *c, size_t terms, size_t at, bool is_modulus,
+                                vector *sample)
+{
+    struct summit s = {.value = all(-INFINITY)};
+    FOR_FEW (j, ARC_INTERVALS + 1)
+        sample[j] = all(0);
+    for (size_t l = terms; l-- > 0;)
+        FOR_FEW (j, ARC_INTERVALS + 1)
+            sample[j] = sample[j] * place_sample(j) + get(c + l, at);
+    FOR_FEW (j, ARC_INTERVALS + 1) {
+        const vector sign = is_modulus ? choose(sample[j] < 0, all(-1), all(1)) : all(1);
+        const bits is_higher = sign * sample[j] > s.value;
+        s.x = choose(is_higher, all(place_sample(j)), s.x);
+        s.sign = choose(is_higher, sign, s.sign);
+        s.value = choose(is_higher, sign * sample[j], s.value);
+    }
+    return s;
+}
+
+INLINE void evaluate_summit(const struct row *c, size_t terms, size_t at, struct summit *s)
+{
+    vector value = {}, slope = {}, half_curvature = {};
+    for (size_t l = terms; l-- > 0;) {
+        half_curvature = half_curvature * s->x + slope;
+        slope = slope * s->x + value;
+        value = value * s->x + get(c + l, at);
+    }
+    s->value = s->sign * value, s->slope = s->sign * slope,
+    s->curvature = 2 * s->sign * half_curvature;
+}
+
+/* By Taylor's theorem, a summit is the maximum within some radius. The samples beyond that radius
+ * must stay below it, even if the arc rises between them as far as its curvature allows. */
+INLINE bits prove_summit(const struct row *c, size_t terms, size_t at, bool is_modulus,
+                         const struct summit *s, const vector *sample)
+{
+    vector size = {}, second = {}, third = {};
+    for (size_t l = 0; l < terms; l++) {
+        const double k = (double)l;
+        const vector term = absolute(get(c + l, at));
+        size += term, second += k * (k - 1) * term, third += k * (k - 1) * (k - 2) * term;
+    }
+    const bits leaves = s->x * s->slope >= absolute(s->slope); /* it rises to an end */
+    const vector excess = -1.5 * (s->slope / s->curvature) * s->slope;
+    const bits is_top = (s->curvature < 0) & (leaves | (excess <= 0x1p-53 * size));
+    const vector radius = larger(choose(is_top, -2 * s->curvature / third, all(0)),
+                                 choose(leaves, 2 * absolute(s->slope) / second, all(0)));
+    const vector limit = s->value - second * (ARC_SPACING * ARC_SPACING / 8);
+    bits holds = (radius >= ARC_SPACING) & (size < INFINITY);
+    FOR_FEW (j, ARC_INTERVALS + 1) {
+        const vector height = s->sign * sample[j];
+        holds &= (absolute(place_sample(j) - s->x) <= radius - ARC_SPACING) | (height <= limit);
+        if (is_modulus)
+            holds &= -height <= limit;
+    }
+    return holds;
+}
+
+static uint32_t maximise(const struct row *c, size_t terms, size_t count, bool is_modulus,
+                         struct row *top)
+{
+    uint32_t proved = 0;
+    for (size_t at = 0; at < count; at += WIDTH) {
+        vector sample[ARC_INTERVALS + 1];
+        struct summit s = sample_arc(c, terms, at, is_modulus, sample);
+        evaluate_summit(c, terms, at, &s);
+        for (int step = 0; step < NEWTON_STEPS; step++) {
+            const vector next = smaller(larger(s.x - s.slope / s.curvature, all(-1)), all(1));
+            s.x = choose(s.curvature < 0, next, s.x);
+            evaluate_summit(c, terms, at, &s);
+        }
+        put(top, at, s.value);
+        proved |= find_lanes(prove_summit(c, terms, at, is_modulus, &s, sample)) << at;
+    }
+    return proved;
+}
+
+ISA_DEFINE(propagator_kernel) = {multiply, copy_rows,    write_basis, add_term,     take_step,
+                                 sample,   start,        advance,     bound_errors, form_features,
+                                 combine,  judge,        raise_peaks, bound_peak,   enclose_peak,
+                                 maximise, find_reaching};

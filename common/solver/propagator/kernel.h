@@ -130,6 +130,10 @@ struct propagator_kernel {
     /* Encloses its peak by the Chebyshev terms factor[term][feature] in the time of a step. */
     void (*enclose_peak)(const struct lane_features *z, const struct row *factor, size_t terms,
                          bool is_modulus, const struct peak_bounds *b);
+    /* Seeks the maximum on [-1, 1] of the polynomials c[terms] on the first `count` lanes, or of
+     * their moduli. Returns the lanes on which it has proved that `top` is that maximum. */
+    uint32_t (*maximise)(const struct row *c, size_t terms, size_t count, bool is_modulus,
+                         struct row *top);
     /* Returns the lanes on which the upper bound does not lie below the lower one. */
     uint32_t (*find_reaching)(const struct row *upper, const struct row *lower);
 };

@@ -7,6 +7,8 @@
 
 /* A sample has these rounding errors, in units of its bound. */
 constexpr double SAMPLE_ROUNDINGS = 3;
+/* A dropped term in time is measured at the nodes, and may be larger between them. */
+constexpr double BETWEEN_NODES = 2;
 /* An outline only excludes the steps whose peaks are clearly too low. */
 constexpr double OUTLINE_ACCURACY = 5e-4;
 
@@ -210,7 +212,7 @@ static size_t shorten_in_time(struct node_signal *s, const double *size, const d
         s->error[f] = error[f] + s->truncation[f] +
                       2 * (size[(count - 1) * features + f] + size[(count - 2) * features + f]);
         for (size_t l = terms; l < count; l++)
-            s->error[f] += size[l * features + f];
+            s->error[f] += BETWEEN_NODES * size[l * features + f];
         s->allowance[f] /= (double)terms;
     }
     for (size_t k = features; k < terms * features; k++)

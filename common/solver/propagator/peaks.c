@@ -3,11 +3,14 @@
 #include "common/solver/propagator/peaks.h"
 
 #include "common/base/extremes.h"
-#include "common/numeric/polynomial.h"
+#include "common/solver/propagator/arc_queue.h"
 #include <string.h>
 
 /* The rounding errors of a polynomial's values, relative to the sum of its moduli. */
 constexpr double HORNER_ROUNDING = 0x1p-49;
+
+/* A factor may have underflowed, which matters if the peak is the root of a square. */
+constexpr double FACTOR_UNDERFLOW = 0x1p-1000;
 
 /* The search for one signal. */
 struct search {
@@ -117,26 +120,9 @@ static void outline_pieces(struct search *s)
 
 /* ---- arcs ---- */
 
-/* Returns the maximum of a polynomial or of its modulus on [-1, 1]. */
-static double maximise(const double *c, int degree, bool is_modulus)
-{
-    double slope[SIGNAL_SAMPLES_MAX], place[SIGNAL_SAMPLES_MAX + 2] = {0, 1}, most = -INFINITY;
-    int count = 2;
-    if (degree >= 2) {
-        polynomial_differentiate(c, degree, slope);
-        polynomial_restrict(slope, degree - 1, -1, 1);
-        count += polynomial_roots(slope, degree - 1, place + 2);
-    }
-    for (int k = 0; k < count; k++) {
-        const double value = polynomial_value(c, degree, 2 * place[k] - 1);
-        most = find_greater(most, is_modulus ? fabs(value) : value);
-    }
-    return most;
-}
-
-/* Returns the peak of one point in one step, and writes its error. */
-static double search_arc(const struct peak_run *run, struct map_item *arc, size_t lane,
-                         const struct lane_features *z, bool is_modulus, double *error)
+/* Queues the polynomial of one point in one step. */
+static void queue_arc(const struct peak_run *run, struct map_item *arc, size_t lane,
+                      const struct lane_features *z, struct arc_queue *queue)
 {
     const struct expansion *e = arc->expansion;
     const size_t terms = arc->count;
@@ -145,15 +131,15 @@ static double search_arc(const struct peak_run *run, struct map_item *arc, size_
         factor, run->basis->lane + lane, cell_maps_get_row(run->maps, arc),
         (struct product_shape){1, e->terms, e->stride, .a_stride = ROW_LANES, e->stride});
     memset(c, 0, terms * sizeof *c);
-    *error = 0;
+    double error = 0;
     for (size_t f = 0; f < z->count; f++) {
         const double x = z->value[f].lane[lane], dx = z->error[f].lane[lane];
-        double size = 0, own = 0;
+        double size = 0, own = FACTOR_UNDERFLOW;
         for (size_t l = 0, k = f; l < terms; l++, k += z->count)
             c[l] += factor[k] * x, size += fabs(factor[k]), own += expansion_get_errors(e)[k];
-        *error += (size + own) * dx + (own + HORNER_ROUNDING * size) * fabs(x);
+        error += (size + own) * dx + (own + HORNER_ROUNDING * size) * fabs(x);
     }
-    return maximise(c, (int)terms - 1, is_modulus);
+    arc_queue_add(queue, lane, c, terms, error);
 }
 
 /* The peak lies between `low` and `high`, which become those of the observable. */
@@ -169,21 +155,15 @@ static void unwrap_peak(const struct linear_signal *signal, double peak, double 
     *error = find_greater(fabs(x[1] - x[0]), fabs(x[2] - x[0])) + 0x1p-51 * fabs(x[0]);
 }
 
-/* Raises the peak that has been found, and the bound above it. */
-static void search_piece(struct search *s, size_t piece, struct row *value, struct row *high)
+static void search_piece(const struct search *s, size_t piece, struct arc_queue *queue)
 {
     bool has_features = false;
     FOR_ARCS (k, s, piece)
         FOR_EACH_LANE (lane, find_reaching(s, &s->peaks->step[k])) {
-            double error;
             if (!has_features)
                 load_features(s, piece);
             has_features = true;
-            const double peak = search_arc(s->run, &s->run->maps->arc[k].arc, lane, s->z,
-                                           s->signal->is_modulus, &error);
-            value->lane[lane] = find_greater(peak, value->lane[lane]);
-            s->lower.lane[lane] = find_greater(peak - error, s->lower.lane[lane]);
-            high->lane[lane] = find_greater(spread_limit(peak + error, INFINITY), high->lane[lane]);
+            queue_arc(s->run, &s->run->maps->arc[k].arc, lane, s->z, queue);
         }
 }
 
@@ -191,14 +171,15 @@ void peaks_find(struct peaks *p, const struct peak_run *run, size_t signal,
                 const struct lane_features *z, struct row *value, struct row *error)
 {
     struct search s = {.peaks = p, run, run->maps->kernel, signal, &p->system->signal[signal], z};
-    struct row high;
-    for (size_t lane = 0; lane < ROW_LANES; lane++)
-        s.lower.lane[lane] = value->lane[lane] = high.lane[lane] = -INFINITY;
+    struct arc_queue queue;
+    arc_queue_start(&queue, s.kernel, s.signal->is_modulus);
+    s.lower = queue.low;
     outline_pieces(&s);
     for (size_t piece = 0; piece < p->count; piece++)
         if (p->piece[piece].is_outlined)
-            search_piece(&s, piece, value, &high);
+            search_piece(&s, piece, &queue);
+    arc_queue_flush(&queue);
     for (size_t lane = 0; lane < ROW_LANES; lane++)
-        unwrap_peak(s.signal, value->lane[lane], s.lower.lane[lane], high.lane[lane],
+        unwrap_peak(s.signal, queue.value.lane[lane], queue.low.lane[lane], queue.high.lane[lane],
                     &value->lane[lane], &error->lane[lane]);
 }

@@ -158,7 +158,7 @@ static void count_nodes(struct pieces *p, struct step_mesh *m, size_t d)
                 break;
             nodes = count, p->ellipse[d] = (size_t)e;
         }
-    p->nodes[d] = ceil(nodes);
+    p->nodes[d] = ceil(find_greater(2, nodes));
 }
 
 void pieces_plan(struct pieces *p, struct step_mesh *m, double phase_max)

@@ -15,7 +15,7 @@ constexpr double STEP_NS = 9000;
 constexpr double TRANSFORM_NS = 6;
 constexpr double MIXED_FACTOR_NS = 500;
 constexpr double VALUE_NS = 4;
-constexpr double PEAK_NS = 600;
+constexpr double PEAK_NS = 300;
 constexpr double POINT_NS = 20;
 /* The truncated series have about this share of the terms that the bound has demanded. */
 constexpr double KEPT_SHARE = 0.7;
@@ -70,7 +70,8 @@ static struct signal_work count_signal_work(const struct map_plan *p, double map
             w.stored += part * maps * features, w.evaluated += part * maps * features;
             w.point_ns += 1.5 * part * maps;
         } else {
-            w.stored += 12 * part * steps * features, w.evaluated += 1.5 * part * steps * features;
+            w.stored += (s->signal[k].is_quadratic ? 26 : 18) * part * steps * features,
+                w.evaluated += 1.5 * part * steps * features;
             w.point_ns += PEAK_NS + 3 * part * steps;
         }
     }
@@ -145,35 +146,41 @@ static struct rectangle find_rectangle(const struct cell *c)
     return r;
 }
 
-/* The course of all cells of a plane is that of its middle. */
+/* Only mixed factors give each cell a course of its own. A factor of a pulse could vanish in the
+ * middle of a cell, but hardly at this place. */
 static int solve_course(struct map_plan *p, const struct cell *c, const struct progress *progress)
 {
-    const struct plane *plane = &p->plane;
-    const double middle[] = {plane->coordinate[OUTER][plane->count[OUTER] / 2],
-                             plane->coordinate[INNER][plane->count[INNER] / 2]};
-    double point[MODEL_PARAMETERS_MAX];
-    plane_write_point(plane, c->origin, middle, point);
+    constexpr double PLACE[] = {0.5413, 0.5772};
+    double at[2], point[MODEL_PARAMETERS_MAX];
+    for (size_t d = OUTER; d <= INNER; d++)
+        at[d] = p->system->mixed_count > 0 ? c->low[d] + PLACE[d] * (c->high[d] - c->low[d])
+                                           : p->plane.coordinate[d][p->plane.count[d] / 2];
+    plane_write_point(&p->plane, c->origin, at, point);
     return course_solve(&p->course, point, progress);
 }
 
-/* The judgement of other cells may have replaced the mesh of this one. */
-static void divide_mesh(struct map_plan *p, const struct cell *c)
+/* The judgement of other cells may have replaced the course and the mesh of this one. */
+static int divide_mesh(struct map_plan *p, const struct cell *c, const struct progress *progress)
 {
     const double affordable = SHARE_MAX * p->integration.ns * count_sharing_points(p, c) / STEP_NS;
-    if (p->meshed.origin != c->origin || memcmp(p->meshed.first, c->first, sizeof c->first) != 0 ||
-        memcmp(p->meshed.count, c->count, sizeof c->count) != 0)
-        step_mesh_divide(&p->mesh, find_rectangle(c),
-                         (size_t)find_lesser(affordable, 32 * (p->integration.steps + 1)));
+    if (p->meshed.origin == c->origin && memcmp(p->meshed.first, c->first, sizeof c->first) == 0 &&
+        memcmp(p->meshed.count, c->count, sizeof c->count) == 0)
+        return 0;
+    p->meshed = (struct cell){};
+    if (solve_course(p, c, progress) != 0)
+        return -1;
+    step_mesh_divide(&p->mesh, find_rectangle(c),
+                     (size_t)find_lesser(affordable, 32 * (p->integration.steps + 1)));
     p->meshed = *c;
+    return 0;
 }
 
 static int judge(struct map_plan *p, const struct cell *c, struct estimate *best,
                  const struct progress *progress)
 {
     *best = (struct estimate){INFINITY, {.ellipse = {10, 10}}};
-    if (solve_course(p, c, progress) != 0)
+    if (divide_mesh(p, c, progress) != 0)
         return -1;
-    divide_mesh(p, c);
     if (p->mesh.count == 0)
         return 0;
     try_phase(p, c, PHASE_FIRST, best);
@@ -248,7 +255,8 @@ static int choose_halves(struct map_plan *p, struct cell *c, const struct estima
 static int build_maps(struct map_plan *p, struct cell *c, const struct pieces *pieces,
                       const struct progress *progress)
 {
-    divide_mesh(p, c);
+    if (divide_mesh(p, c, progress) != 0)
+        return -1;
     const struct cell_maps_request request = {
         &p->plane, c, &p->mesh, pieces, p->store, (size_t)(2 * limit_bytes(p, c)), p->isa};
     struct cell_maps *maps;

@@ -74,7 +74,7 @@ int propagator_solve(struct propagator *p, struct point_solver next, struct poin
         points->parameter_error != nullptr || points->underflow[0].is_probe)
         return point_solver_run(next, points, progress);
     bool *misses AUTO_FREE = memset(mem_alloc(points->count, 1), true, points->count);
-    struct run *run AUTO_FREE = runs_find(&p->plan->plane, points);
+    struct run *run AUTO_FREE = runs_find_unaligned(&p->plan->plane, points);
     struct progress rest = *progress;
     if (p->composition == nullptr)
         p->composition = composition_create(p->plan->system, p->plan->plane.problem->model);

@@ -163,35 +163,46 @@ static void bound_coefficient(struct step_series *s, size_t index)
 }
 
 /* With the tails as its coefficients, a term of the comparison system bounds the whole defect of
- * the polynomial before it, even if the true series has gaps. Returns 0 if it converges too slowly.
- */
+ * the polynomial before it, even if the true series has gaps. Each entry is judged by its own size,
+ * so the units of the states do not matter. Returns 0 if it converges too slowly. */
+static size_t count_column_terms(const struct step_series *s, size_t column, size_t least)
+{
+    const struct linear_system *system = s->mesh->course->system;
+    double series[LINEAR_COLUMNS_MAX][SERIES_TERMS_MAX], sum[LINEAR_COLUMNS_MAX];
+    for (size_t i = 0; i <= system->n; i++)
+        series[i][0] = sum[i] = i == column;
+    for (size_t k = 1; k < SERIES_TERMS_MAX; k++) {
+        const double share = fabs(s->half) / (double)k;
+        bool is_negligible = k >= least;
+        for (size_t i = 0; i <= system->n; i++)
+            series[i][k] = 0;
+        for (size_t e = 0; e < system->rates.end; e++) {
+            const double *tail = s->tail + e * (STEP_SAMPLES + 1);
+            const double *from = series[system->coefficient[e].column];
+            double product = 0;
+            for (size_t l = 0; l < find_min(s->coefficient_terms[e], k); l++)
+                product += tail[l] * from[k - 1 - l];
+            series[system->coefficient[e].row][k] += share * product;
+        }
+        for (size_t i = 0; i < system->n; i++) {
+            is_negligible &= series[i][k] <= 4 * ROUNDING * sum[i];
+            sum[i] += series[i][k];
+        }
+        if (is_negligible)
+            return k;
+    }
+    return 0;
+}
+
 static size_t count_terms(const struct step_series *s)
 {
     const struct linear_system *system = s->mesh->course->system;
-    double series[SERIES_TERMS_MAX][LINEAR_COLUMNS_MAX], sum[LINEAR_COLUMNS_MAX];
-    size_t least = 1;
-    for (size_t i = 0; i <= system->n; i++)
-        series[0][i] = sum[i] = 1;
+    size_t terms = 2;
     for (size_t e = 0; e < system->rates.end; e++)
-        least = s->coefficient_terms[e] > least ? s->coefficient_terms[e] : least;
-    for (size_t k = 1; k + system->diameter < SERIES_TERMS_MAX; k++) {
-        bool is_negligible = k > least;
-        memset(series[k], 0, (system->n + 1) * sizeof(double));
-        for (size_t e = 0; e < system->rates.end; e++) {
-            const double *tail = s->tail + e * (STEP_SAMPLES + 1);
-            double product = 0;
-            for (size_t l = 0; l < find_min(s->coefficient_terms[e], k); l++)
-                product += tail[l] * series[k - 1 - l][system->coefficient[e].column];
-            series[k][system->coefficient[e].row] += product * (fabs(s->half) / (double)k);
-        }
-        for (size_t i = 0; i < system->n; i++) {
-            is_negligible &= series[k][i] <= 4 * ROUNDING * sum[i];
-            sum[i] += series[k][i];
-        }
-        if (is_negligible)
-            return k + system->diameter - (system->diameter > 0);
-    }
-    return 0;
+        terms = s->coefficient_terms[e] < terms ? terms : s->coefficient_terms[e] + 1;
+    for (size_t j = 0; j < system->columns && terms > 0; j++)
+        terms = count_column_terms(s, j, terms);
+    return terms;
 }
 
 static bool bound_map(struct step_series *s, double time_error)

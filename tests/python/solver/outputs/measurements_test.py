@@ -101,6 +101,10 @@ class Integrals(Case):
         stiff = make_job("x' = 1e5*(1e6 + sin(t) - x) + cos(t)", {"x": 1e6}, "4*pi")
         self.check(stiff, "std(x)", sqrt(0.5), largest=1e-2)
 
+    def test_std_whose_square_underflows_has_an_error(self):
+        chart = hs.solve("x' = -x", start={"x": 1}, t=401, output={"F": "1e170*std(x, t > 400)"})
+        self.assertLessEqual(abs(chart["F"] - 3.4661901844895e-5), chart.error["F"])
+
     def test_std_across_singularities_stops_and_skipped_cycles(self):
         self.check(SINE, "std(log(abs(x')))", pi / sqrt(12))
         self.check(DECAY | HALF, "std(x)", sqrt(0.375 / log(2) - (0.5 / log(2)) ** 2))

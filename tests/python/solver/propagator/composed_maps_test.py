@@ -7,6 +7,7 @@ import numpy as np
 import work
 from composed_charts import compare_with_taylor, solve_by_maps
 from numpy.testing import assert_array_equal
+from true_values import assert_covers
 
 L = np.linspace
 REST = {"x": 0, "x'": 0}
@@ -58,6 +59,14 @@ class Outputs(unittest.TestCase):
             with self.subTest(output):
                 check_chirp(output)
         check_chirp({f"F{k}": x for k, x in enumerate(outputs)}, d=L(0.01, 0.1, 128))
+
+    def test_equal_peaks_of_both_signs(self):
+        w = L(1, 4, 4096)
+        keys = {"start": {"x": 0, "x'": 1}, "t": 100, "w": w}
+        output = {"A": "max(abs(x))", "B": "min(x)", "C": "max(w^2*x^2 + 2*x'^2)"}
+        chart = solve_by_maps("x'' + w^2*x = 1e-30*sin(t^2/50)", output=output, **keys)
+        for name, true in ("A", 1 / w), ("B", -1 / w), ("C", 2 + 0 * w):
+            assert_covers((chart[name], chart.error[name]), true, 1e-8)
 
     def test_complex_variables(self):
         for output in "b(end)", "mean(abs(b)^2)", "max(abs(b))", "min(abs(a)^2 + 0.1)":
@@ -114,6 +123,19 @@ class Equations(unittest.TestCase):
         equation = "x'' + w^2*x = sin(A*1e2*exp(-((t - 33)/1e-2)^2)/1e2)*1e2"
         keys = {"start": {"x": 1, "x'": 0}, "t": 50, "A": L(-1, 1, 65), "w": L(1, 4, 256)}
         compare_with_taylor(equation, "max(x)", **keys)
+
+    def test_a_pulse_that_an_axis_moves_between_cells(self):
+        equation = "x'' + w^2*x = sin(2*t) + sech((t - s)/1e-4)/1e-4"
+        grid = {"s": np.r_[L(10, 10.00005, 32), L(33, 33.00005, 32)], "w": L(1, 1.5, 256)}
+        compare_with_taylor(equation, "max(x)", share=0.3, start={"x": 1, "x'": 0}, t=50, **grid)
+
+    def test_a_weak_and_fast_coupling(self):
+        equations = ["y'' = -w^2*y", "x' = 1e-9*cos(14*t + t^2/4000)*y - d*x"]
+        keys = {"start": {"y": 1, "y'": 0, "x": 0}, "t": 60} | SPRINGS
+        compare_with_taylor(equations, {"F": "x(end)", "G": "max(x)"}, **keys)
+
+    def test_a_modulus_whose_square_underflows(self):
+        compare_with_taylor(QUBIT, "max(abs(1e-170*b))*1e170", share=0, t=20, **LEVELS)
 
     def test_doses_at_the_times_of_a_series_and_of_windows(self):
         events = {"dose": {"every": 12, "from": 0, "set": {"g": "g/2 + 50*a"}}}
@@ -176,7 +198,7 @@ class Grids(unittest.TestCase):
         compare_with_taylor(equation, "rms(x)", stride=2, start={"x": 0, "x'": "v"}, t=30, **grid)
 
     def test_unsorted_and_logarithmic_axes(self):
-        w = np.random.default_rng(2).permutation(np.geomspace(0.1, 4, 64))
+        w = np.random.default_rng(2).permutation(np.geomspace(0.1, 4, 128))
         check_chirp("max(x)", w=w)
 
     def test_a_loose_tolerance(self):

@@ -223,7 +223,7 @@ static void test_refusals(void **state)
         {OSCILLATOR "to: 5; out: x(t[11])", "out", 3, "out of range", ""},
         {OSCILLATOR "to: 5; out: max(x, t > 6)", "out", 1, "outside", "from 0 to 5"},
         {OSCILLATOR "to: 5; out: max(mean(x))", "out", 1, "does not vary", "outside"},
-        {OSCILLATOR "to: 5; out: x(section(x, 1, 2))", "out", 1, "a single number", "one point"},
+        {OSCILLATOR "to: 5; out: x(section(x, 1, 2))", "out", 1, "a single number", "one entry"},
         {OSCILLATOR "to: 5; out: section(x, x, 3)", "out", 12, "a condition", "section(x, "},
         {OSCILLATOR "to: 5; out: section(x, 1, 0)", "out", 15, "an integer", "section(x, "},
         {OSCILLATOR "to: 5; out: x*section(x, 1, 11)", "out", 1, "cannot combine", "section"},
