@@ -10,7 +10,6 @@
 /* A kink is tolerated up to this share of its resolution. Its effect is then usually well below the
  * local tolerance. */
 #define KINK_NOISE 0.125
-#define RESOLVED   16 /* a margin that varies by so many times its noise is no noise */
 /* Over an arc that rises by fewer bands, the error of the time of a crossing exceeds the step. */
 #define CLEAN_RISE 4
 
@@ -76,12 +75,11 @@ static bool is_uncertain_arc(const struct depth *d, const struct arcs *a, size_t
     return (starts_inside && i > 1) || to - from < CLEAN_RISE * d->band;
 }
 
-/* A kink matters only where a resolved margin may just reach it. Elsewhere within its band, the two
- * solutions differ by at least its effect. */
+/* Whether a resolved margin may just reach a kink within this step. */
 static bool is_grazed_kink(const struct depth *d, const struct arcs *a, size_t i)
 {
     return i < a->last && fabs(a->depth[i]) <= d->band &&
-           a->depth[i] - a->depth[i - 1] > RESOLVED * d->band;
+           a->depth[i] - a->depth[i - 1] > MARGIN_RESOLVED * d->band;
 }
 
 /* Whether the root may lie at or before the cut. If an equal or opposite margin has set that cut,
@@ -121,12 +119,12 @@ static struct depth_verdict tolerate_noise(const struct depth *d)
                                   .is_noise = true};
 }
 
-struct depth_verdict depth_examine(const struct depth *d)
+static struct depth_verdict examine_band(const struct depth *d)
 {
     struct depth_verdict v = {.root = INFINITY};
     const bool is_kink = d->kind == MARGIN_KINK;
     const double noise = is_kink ? KINK_NOISE * d->resolution : d->band;
-    v.is_noise = d->upper <= noise && d->lower >= -(is_kink ? RESOLVED * noise : noise);
+    v.is_noise = d->upper <= noise && d->lower >= -(is_kink ? MARGIN_RESOLVED * noise : noise);
     if (v.is_noise && (is_kink || !d->is_leaving || d->at_zero || d->lower == d->upper))
         return tolerate_noise(d);
     struct arcs a;
@@ -153,5 +151,34 @@ struct depth_verdict depth_examine(const struct depth *d)
     if (v.is_noise && d->kind == MARGIN_JUMP && isfinite(v.root))
         return tolerate_noise(d);
     v.tolerated = is_kink || isinf(v.root) ? v.tolerated : 0;
+    return v;
+}
+
+/* Returns the time for which the side of a kink is open by its present errors, apart from a clean
+ * crossing. Such a graze may extend over many steps, or reach just beyond 0. */
+static double measure_graze(const struct depth *d)
+{
+    const double band = d->present_band;
+    if (!(band > 0 && d->upper >= -band))
+        return 0;
+    struct arcs a;
+    find_arcs(d, &a);
+    double time = 0;
+    for (size_t i = 1; i <= a.last; i++)
+        if (fabs(a.depth[i]) <= band || (fabs(a.depth[i - 1]) <= band && (i > 1 || !d->is_leaving)))
+            time += find_time_in_band(&a, i, band);
+    return time;
+}
+
+/* If the frozen branch of a kink is flat, as in max(x - c, 0), the two solutions do not differ by
+ * the effect of the other one. Every graze must therefore count. */
+struct depth_verdict depth_examine(const struct depth *d)
+{
+    struct depth_verdict v = examine_band(d);
+    v.uncertain_depth = d->band;
+    if (v.uncertain == 0) {
+        v.uncertain = measure_graze(d);
+        v.uncertain_depth = d->present_band;
+    }
     return v;
 }

@@ -12,17 +12,19 @@ struct depth {
     double c[DEPTH_DEGREE + 1];
     enum margin_kind kind;
     double band, resolution, roughness, lower, upper;
+    double present_band; /* of a kink that may graze 0 (margin_kernel.c), and otherwise 0 */
     bool at_zero, is_leaving, is_monotonic;
     bool ends_run; /* no step follows the trial, in which the margin could still cross */
     double cut;    /* a later root need not be found */
 };
 
 struct depth_verdict {
-    double root;        /* infinite if there is none */
-    double tolerated;   /* the greatest depth before the root that is only noise, or 0 */
-    double uncertain;   /* the time for which its side is open, apart from a clean crossing */
-    bool is_noise;      /* in the whole step */
-    bool is_unresolved; /* only a shorter step can tell whether an extremum reaches the band */
+    double root;            /* infinite if there is none */
+    double tolerated;       /* the greatest depth before the root that is only noise, or 0 */
+    double uncertain;       /* the time for which its side is open, apart from a clean crossing */
+    double uncertain_depth; /* that a kink may reach in that time */
+    bool is_noise;          /* in the whole step */
+    bool is_unresolved;     /* only a shorter step can tell whether an extremum reaches the band */
 };
 
 struct depth_verdict depth_examine(const struct depth *d);

@@ -13,10 +13,10 @@ import numpy as np
 from true_values import assert_covers
 from work import solve_and_count
 
-POINTS = int(os.environ.get("JUDGE_POINTS", "90"))
+POINTS = int(os.environ.get("JUDGE_POINTS", "96"))
 SEED = int(os.environ.get("JUDGE_SEED", "0"))
 TOLERANCES = 1e-2, 1e-4, 1e-7
-GRID_POINTS = 30  # Radau steps take the deferred points of so small a grid
+GRID_POINTS = 32  # from this size on, Rosenbrock steps take the deferred points at loose tolerances
 
 # The variable u rises from 0 to 1 at t = 1/k and decays, and v follows it quickly. The variable w
 # settles on 1, and z decays to 0.
