@@ -77,6 +77,28 @@ class StiffSystems(unittest.TestCase):
         true = 1 + np.exp(-0.05 * t) * np.cos(np.sqrt(k[:, None] ** 2 - 0.0025) * t)
         self.assertLess(np.max(abs(chart["F"] - true) / (chart.error["F"] + 1e-15)), 0.4)
 
+    def test_a_few_ringing_or_growing_modes_beside_a_stiff_line(self):
+        """Inverse iteration finds them. The seed of the last one starts far below the atol."""
+        equations = [
+            "x'' + 0.1*x' + k^2*(x - 1) = 0",
+            "y'' + 0.3*y' + 9*k^2*(y - 1) = 0",
+            "z'' - 0.06*z' + 0.25*z = 0",
+            "u[j]' = 1e7*(where(j > 0, u[j - 1], x + y) - u[j])*(1 + u[j]^2)",
+        ]
+        k, t = np.linspace(1, 2, 5)[:, None], np.linspace(0, 800, 81)
+        start = {"x": 2, "x'": -0.05, "y": 2, "y'": -0.15, "z": 1e-11, "z'": 3e-13, "u": 4}
+        keys = {"index": {"j": 40}, "t": t, "k": k[:, 0], "tolerance": 1e-6, "atol": 1e-7}
+        output = {"X": "x", "Y": "y", "Z": "z"}
+        chart = hs.solve(equations, start=start, output=output, solver="taylor", **keys)
+        true = {
+            "X": 1 + np.exp(-0.05 * t) * np.cos(np.sqrt(k**2 - 0.05**2) * t),
+            "Y": 1 + np.exp(-0.15 * t) * np.cos(np.sqrt(9 * k**2 - 0.15**2) * t),
+            "Z": 1e-11 * np.exp(0.03 * t) * np.cos(np.sqrt(0.25 - 0.03**2) * t),
+        }
+        for name, value in true.items():
+            self.assertLess(np.max(abs(chart[name] - value) / (chart.error[name] + 1e-15)), 1)
+            self.assertLess(chart.error[name].max(), 1e-5)
+
     def test_rounding_errors_of_fast_rates_do_not_stall_the_steps(self):
         """The mode along (2, 1) is slow, but the terms of its rate are of the order of 1e10."""
         x, y = "(x - cos(k*t))", "(y - cos(k*t))"

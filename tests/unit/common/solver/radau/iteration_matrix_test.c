@@ -8,6 +8,7 @@
 
 #include "common/numeric/eigen.h"
 #include "common/solver/method/liveness.h"
+#include "common/solver/radau/inverse_iteration.h"
 #include "common/solver/radau/winding.h"
 #include "common/model/analysis/fingerprint.h"
 #include <cmocka.h>
@@ -318,6 +319,55 @@ static void the_winding_test_finds_unstable_modes_and_passes_damped_ones(void **
     assert_true(unstable > 1000 && damped > 1000 && passed > 0.9 * damped);
 }
 
+/* Each found mode must be an eigenvalue, and none that is clearly harmful may be missing. */
+static void compare_modes(const struct disc *z, size_t n, const struct mode_pairs *found,
+                          double radius)
+{
+    size_t matches = 0;
+    for (size_t i = 0; i < n; i++) {
+        const double modulus = hypot(z[i].re, z[i].im);
+        bool is_found = false;
+        for (const struct disc *x = found->z; x < found->z + found->count; x++)
+            is_found |= hypot(x->re - z[i].re, x->im - fabs(z[i].im)) < 1e-5 * modulus;
+        assert_true(is_found || modulus < 1.2 * radius || z[i].re < -0.2 * modulus);
+        matches += is_found;
+    }
+    assert_int_equal(matches, 2 * found->count);
+}
+
+static void inverse_iteration_finds_all_counted_modes_or_none(void **state)
+{
+    (void)state;
+    static struct example x;
+    int successes = 0;
+    for (uint64_t seed = 0; seed < 20000; seed++) {
+        const size_t n = 2 + seed % (STATES_MAX - 1);
+        struct disc z[STATES_MAX];
+        struct iteration_matrix m;
+        struct stage_values vectors[2 * STATES_MAX];
+        double scratch[2 * STATES_MAX];
+        create_example(&x, (enum layout)(seed % EMPTY), n, 1);
+        draw_modes(&x, seed, z);
+        iteration_matrix_init(&m, n, isa_default());
+        m.pattern = &x.pattern;
+        auto count = seed % 7 < 3 ? winding_count_modes : winding_count_modes_densely;
+        const struct mode_count counted = count(&m, x.jacobian, STAGES - 1, 5, scratch);
+        struct mode_pairs pairs = {};
+        if (counted.pairs == 0)
+            compare_modes(z, n, &pairs, counted.radius);
+        for (size_t i = 0; seed % 3 != 0 && i < n && pairs.count < SHIFTS; i++)
+            if (z[i].im > 0)
+                pairs.z[pairs.count++] = (struct disc){z[i].re, 1.05 * z[i].im, 0};
+        if (inverse_iteration_find_modes(&m, x.jacobian, STAGES - 1, counted, &pairs, vectors)) {
+            compare_modes(z, n, &pairs, counted.radius);
+            successes++;
+        }
+        iteration_matrix_fini(&m);
+        iteration_pattern_fini(&x.pattern);
+    }
+    assert_in_range(successes, 500, 20000);
+}
+
 static void count_report(void *count)
 {
     ++*(size_t *)count;
@@ -354,6 +404,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(solutions_have_small_residuals_and_the_same_bits),
         cmocka_unit_test(the_winding_test_finds_unstable_modes_and_passes_damped_ones),
+        cmocka_unit_test(inverse_iteration_finds_all_counted_modes_or_none),
         cmocka_unit_test(the_order_avoids_fill_in),
         cmocka_unit_test(large_factorisations_report_progress),
         cmocka_unit_test(a_small_pivot_changes_the_order),
