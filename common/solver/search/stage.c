@@ -13,6 +13,7 @@ enum { BATCH_TRIALS = 512, BATCH_BYTES = 8 << 20 };
 
 struct stage_output {
     struct evaluator *series;    /* NULL for a scalar */
+    size_t row;                  /* of a scalar in `scalar_row` */
     bool *uses;                  /* [observable_count]; NULL until it is needed */
     struct cause_tracer *tracer; /* NULL until it is needed */
 };
@@ -30,7 +31,10 @@ struct stage {
     struct point_times *times;
     struct stage_output *output;
     struct evaluator *scalars, *postconditions;
-    size_t scalar_count, value_count;
+    size_t scalar_count, value_count; /* the first counts only distinct ones */
+    /* All series of a trial share these, until another function overwrites the table's inputs. */
+    struct evaluator_inputs series_inputs;
+    bool has_series_inputs;
     struct point_listener listener; /* of the table */
     size_t trial_count;             /* of the present call */
     size_t finished;                /* trials of the batch */
@@ -47,17 +51,25 @@ struct stage {
     cause_set *causes;       /* [output_count] */
 };
 
+/* Equal scalars share a row, because most entries of a large Jacobian are 0. */
 static void compile_outputs(struct stage *s)
 {
     const struct model *m = s->model;
     node_id *scalar AUTO_FREE = mem_alloc(m->output_count, sizeof *scalar);
+    size_t *row_end AUTO_FREE = mem_alloc(m->graph.count, sizeof *row_end); /* 0: it has none */
     s->output = mem_alloc(m->output_count, sizeof *s->output);
     for (size_t k = 0; k < m->output_count; k++) {
+        const node_id node = m->output[k].node;
         s->value_count += m->output[k].length;
-        if (m->output[k].length == 1)
-            scalar[s->scalar_count++] = m->output[k].node;
-        else
-            s->output[k].series = evaluator_create(m, &m->output[k].node, 1);
+        if (m->output[k].length != 1) {
+            s->output[k].series = evaluator_create(m, &node, 1);
+            continue;
+        }
+        if (row_end[node] == 0) {
+            scalar[s->scalar_count++] = node;
+            row_end[node] = s->scalar_count;
+        }
+        s->output[k].row = row_end[node] - 1;
     }
     s->scalars = evaluator_create(m, scalar, s->scalar_count);
     s->postconditions = postcondition_check_compile(m);
@@ -125,7 +137,7 @@ size_t stage_count_values(const struct stage *s)
 
 bool stage_is_algebraic(const struct stage *s)
 {
-    return s->model->observable_count == 0 && s->scalar_count == s->value_count;
+    return s->model->observable_count == 0 && s->model->output_count == s->value_count;
 }
 
 /* ---- outputs ---- */
@@ -142,12 +154,17 @@ static void evaluate_series(struct stage *s, size_t output, size_t point, struct
     const struct model_output *o = &s->model->output[output];
     double *value = s->series, *error = value + o->length;
     struct variable_values time = {0};
-    if ((s->model->graph.node[o->node].uses & USES_TIME) != 0)
+    if ((s->model->graph.node[o->node].uses & USES_TIME) != 0) {
         time = point_times_get(s->times, 0, &s->table, point);
-    struct evaluator_inputs in = point_table_inputs_of(&s->table, point, 0);
-    in.time = time;
-    attach_errors(s, point);
-    evaluator_run(s->output[output].series, &in, o->length, &value, &error);
+        s->has_series_inputs = false;
+    }
+    if (!s->has_series_inputs) {
+        s->series_inputs = point_table_inputs_of(&s->table, point, 0);
+        attach_errors(s, point);
+        s->has_series_inputs = true;
+    }
+    s->series_inputs.time = time;
+    evaluator_run(s->output[output].series, &s->series_inputs, o->length, &value, &error);
     for (size_t i = 0; i < o->length; i++)
         to[i] = (struct ball){value[i], error[i]};
 }
@@ -176,6 +193,7 @@ static cause_set find_causes(struct stage *s, size_t output, size_t point)
     if (o->tracer == NULL)
         o->tracer = cause_tracer_create(s->model, &s->model->output[output].node, 1);
     const cause_set causes = cause_tracer_run(o->tracer, &s->table, point);
+    s->has_series_inputs = false;
     for (size_t j = 0; causes == CAUSE_SINGULAR_OUTPUT && j < s->model->parameter_count; j++)
         if (isinf(s->parameter_error[j * s->table.capacity + point]))
             return CAUSE_SPECTRUM;
@@ -198,13 +216,13 @@ static struct trial_result collect_result(struct stage *s, size_t point)
         return r;
     }
     struct ball *to = s->result;
-    double *const *row = s->scalar_row;
+    s->has_series_inputs = false;
     for (size_t k = 0; k < s->model->output_count; k++) {
         if (s->output[k].series != NULL) {
             evaluate_series(s, k, point, to);
         } else {
+            double *const *row = s->scalar_row + s->output[k].row;
             *to = (struct ball){row[0][point], row[s->scalar_count][point]};
-            row++;
         }
         bool is_infinite = false;
         for (size_t i = 0; i < s->model->output[k].length; i++, to++) {
