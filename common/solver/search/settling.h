@@ -6,7 +6,8 @@
 
 /* The transient of a job that does not state its length. Each part is three times as long as all
  * earlier ones, until the caller has confirmed a solution (approach.h), the motion repeats itself,
- * or the budget of steps ends. Without a confirmed solution, a transient still counts as settled
+ * or the budget of steps ends. The first sixteenth of a part may already show that an oscillation
+ * repeats itself. Without a confirmed solution, a transient still counts as settled
  *
  * - on a stable solution that it has approached in every part, as under weak damping;
  * - on the neutral solution about which it oscillates without damping;

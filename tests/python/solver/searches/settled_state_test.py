@@ -17,6 +17,16 @@ BRUSSELATOR = {
     "equations": ["x' = 1 - (b + 1)*x + x^2*y", "y' = b*x - x^2*y"],
     "start": {"x": 1, "y": 1},
 }
+RING = {  # three genes, whose oscillation converges to a limit cycle
+    "equations": [
+        "H(u, T, n, l) = l + (1 - l)/(1 + (u/T)^n)",
+        "a' = 44*H(b, 1.1, 1, 0.033)*H(c, 3.6, 2, 0.018) - 0.41*a",
+        "b' = 37*H(a, 4.5, 5, 0.012)*H(c, 10, 4, 0.011) - 0.55*b",
+        "c' = 8.1*H(a, 9.5, 6, 0.01)*H(b, 7.6, 2, 0.021) - 0.53*c",
+    ],
+    "start": {"a": 0.4, "b": 5.6, "c": 5.3},
+    "tolerance": 1e-5,
+}
 # The radius of an oscillation decays below 1, and otherwise converges to 2.
 RADIAL = "e*(x^2 + y^2 - 1)*(4 - x^2 - y^2)/4"
 HARD_EXCITATION = [f"x' = {RADIAL}*x - y", f"y' = {RADIAL}*y + x"]
@@ -52,6 +62,21 @@ class Equilibria(unittest.TestCase):
         for equation in "x' = r*x + 1", "x' = r*x + 1 + max(x - 5, 0)^2":
             found = settle(equation, start={"x": 0}, r=[-1, 1], output="x(0)")
             assert_allclose(found, [1, np.nan])
+
+    def test_a_limit_cycle_is_given_up_soon(self):
+        with warnings.catch_warnings(action="ignore", category=hs.PointsWarning):
+            chart, work = solve_and_count(RING, steady=True, output="a")
+        self.assertTrue(np.isnan(chart["a"]))
+        self.assertLess(work["taylor"].steps, 6000)
+
+    def test_an_oscillation_that_a_slow_variable_ends(self):
+        """The variable b rises or falls steadily, and crosses Hopf's bifurcation only late."""
+        for rate, b in ("e*(1.5 - b)", 3), ("e*(5 - b)", 3.5):
+            gain = "b" if b == 3 else "(6.5 - b)"
+            equations = [f"x' = 1 - ({gain} + 1)*x + x^2*y", f"y' = {gain}*x - x^2*y"]
+            start = {"x": 1, "y": 1, "b": b}
+            found = settle([*equations, f"b' = {rate}"], start=start, e=[1e-2, 1e-3], output="y(0)")
+            assert_allclose(found, 1.5)
 
     def test_a_jacobian_that_vanishes_at_the_start(self):
         assert_allclose(settle("x'' + c*x' + x^3 = 8", start=REST, c=[1e-7, 1], output="x(0)"), 2)
