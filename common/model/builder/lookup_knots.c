@@ -38,11 +38,12 @@ static bool add_staircase(struct model *m, const struct model_table *t, int axis
     return has_kinks;
 }
 
-node_id lookup_knots_find_margin(struct model *m, node_id lookup, int axis)
+/* `derivatives` is 0 for the knots at which the lookup jumps, and 1 for its kinks. */
+static node_id find_distance(struct model *m, node_id lookup, int axis, unsigned derivatives)
 {
     const struct expr_node x = m->graph.node[lookup];
     const node_id argument = axis == 0 ? x.a : x.b;
-    const unsigned order = node_table_order(x.order, axis) + 1;
+    const unsigned order = node_table_order(x.order, axis) + derivatives;
     char name[96];
     snprintf(name, sizeof name, "%.64s.kink_%c%u", m->table[x.index].name, "xy"[axis], order);
     size_t index = 0;
@@ -53,7 +54,17 @@ node_id lookup_knots_find_margin(struct model *m, node_id lookup, int axis)
     return node_sub(&m->graph, argument, node_table(&m->graph, index, 0, argument));
 }
 
+node_id lookup_knots_find_margin(struct model *m, node_id lookup, int axis)
+{
+    return find_distance(m, lookup, axis, 1);
+}
+
 /* ---- jumps ---- */
+
+node_id lookup_knots_find_jump(struct model *m, node_id lookup)
+{
+    return find_distance(m, lookup, node_varies(&m->graph, m->graph.node[lookup].a) ? 0 : 1, 0);
+}
 
 static node_id select_side(struct expr_graph *g, node_id x, double level, node_id below,
                            node_id above)
