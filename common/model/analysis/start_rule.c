@@ -395,48 +395,117 @@ static node_id find_lone_variable(const struct rule *r, const node_id *roots, si
     return found == 1 ? variable : NODE_NONE;
 }
 
-/* A product, a quotient and a power count as monotonic whatever their other operand is. */
-static bool is_monotonic(const struct expr_graph *g, struct expr_node x)
+/* Returns the sign of the curvature of a hump or a valley that an operation makes, or else 0. */
+static int find_bend(const struct expr_graph *g, struct expr_node x)
 {
-    if (x.op == NODE_POWI)
-        return (int)g->node[x.b].value % 2 != 0;
-    return x.op == NODE_MUL || x.op == NODE_DIV || x.op == NODE_POW ||
+    if (x.op == NODE_POWI && (int)g->node[x.b].value % 2 == 0)
+        return g->node[x.b].value > 0 ? 1 : -1;
+    if (x.op == NODE_SECH)
+        return -1;
+    return x.op == NODE_ABS || x.op == NODE_COSH || x.op == NODE_HYPOT;
+}
+
+/* A product, a quotient and a power count as monotonic whatever their other operand is. */
+static bool is_monotonic(struct expr_node x)
+{
+    return x.op == NODE_MUL || x.op == NODE_DIV || x.op == NODE_POW || x.op == NODE_POWI ||
            op_traits(x.op)->direction[0] != 0;
 }
 
-/* Whether the margin is positive on only one interval of the variable, as 1 - abs(x) is. */
-static bool has_one_interval(struct expr_graph *g, node_id margin, node_id variable)
+/* The only extremum of a margin, as a function of one variable. */
+struct turn {
+    node_id node;      /* the margin is monotonic in it; NODE_NONE if there is no extremum */
+    node_id curvature; /* positive if that node has a minimum, and negative for a maximum */
+    node_id offset;    /* it is monotonic in the variable, and 0 at the extremum */
+};
+
+/* The derivative of such a node does not show its jumps. */
+static bool is_piecewise(const struct expr_graph *g, node_id n)
 {
+    return (node_op_jumps(g->node[n].op) || g->node[n].op == NODE_WHERE) && node_varies(g, n);
+}
+
+/* Examines a node with the variable in both operands, such as x*(1 - x) or max(x, -x). */
+static bool find_joint_turn(struct expr_graph *g, node_id n, node_id variable, struct turn *turn)
+{
+    const struct expr_node x = g->node[n];
+    if (x.op == NODE_MAX || x.op == NODE_MIN) {
+        *turn =
+            (struct turn){n, node_constant(g, x.op == NODE_MAX ? 1 : -1), node_sub(g, x.a, x.b)};
+        return node_is_affine(g, (node_id[]){x.a, x.b}, 2, &variable, 1);
+    }
+    const node_id slope = node_derivative(g, n, variable);
+    *turn = (struct turn){n, node_derivative(g, slope, variable), slope};
+    return node_is_affine(g, &slope, 1, &variable, 1) &&
+           !ANY_REACHABLE(k, g, &n, 1, is_piecewise(g, k));
+}
+
+/* Returns false if the margin may have several extrema. */
+static bool find_turn(struct expr_graph *g, node_id margin, node_id variable, struct turn *turn)
+{
+    turn->node = NODE_NONE;
     for (node_id n = margin; !node_is_affine(g, &n, 1, &variable, 1);) {
         const struct expr_node x = g->node[n];
         const bool is_in_a = node_contains(g, &x.a, 1, variable);
         if (is_in_a == node_contains(g, &x.b, 1, variable))
+            return is_in_a && turn->node == NODE_NONE && find_joint_turn(g, n, variable, turn);
+        const int bend = find_bend(g, x);
+        if (bend != 0 ? turn->node != NODE_NONE : !is_monotonic(x))
             return false;
-        if (x.op == NODE_ABS || (x.op == NODE_POWI && node_is(g, x.b, 2))) {
-            const struct expr_node top = g->node[margin];
-            if (top.op != NODE_SUB || top.b != n)
-                return false;
-        } else if (!is_monotonic(g, x)) {
-            return false;
-        }
+        if (bend != 0)
+            *turn = (struct turn){n, node_constant(g, bend), is_in_a ? x.a : x.b};
         n = is_in_a ? x.a : x.b;
     }
     return true;
 }
 
-/* A variable whose rate reads no other one cannot turn. */
-static bool is_passed_once(const struct rule *r, const struct model_event *part)
+/* Whether the variable moves away from the extremum, or comes to rest before it has passed it. */
+static node_id avoids_turn(struct rule *r, node_id variable, node_id offset)
 {
     struct expr_graph *g = r->graph;
-    const node_id variable = find_lone_variable(r, &part->condition, 1);
-    if (variable == NODE_NONE) /* a constant leaves the time as the lone variable */
-        return (g->node[part->condition].uses & USES_TIME) == 0 &&
-               find_lone_variable(r, (node_id[]){part->condition, node_variable(g, NODE_TIME, 0)},
-                                  2) != NODE_NONE;
-    const struct expr_node x = g->node[variable];
-    const node_id root[] = {variable, x.op == NODE_STATE ? r->model->state[x.index].rhs : variable};
-    return find_lone_variable(r, root, 2) == variable &&
-           has_one_interval(g, part->condition, variable);
+    const node_id rate = model_find_rate(r->model, variable);
+    const node_id slope = node_derivative(g, offset, variable);
+    const node_id heading = node_mul(g, r->direction, node_call(g, NODE_SIGN, rate));
+    const node_id side = node_mul(g, node_call(g, NODE_SIGN, offset), slope);
+    const node_id recedes = negate(r, is_positive(g, node_neg(g, node_mul(g, heading, side))));
+    if (!node_is_affine(g, &offset, 1, &variable, 1))
+        return recedes;
+    const node_id centre = node_sub(g, variable, node_div(g, offset, slope));
+    const node_id there = node_replace(g, rate, variable, centre);
+    const node_id passes = is_positive(g, node_mul(g, node_call(g, NODE_SIGN, rate), there));
+    return either(r, recedes, negate(r, passes));
+}
+
+/* Truth values at the start, for a comparison that holds there. */
+struct interval {
+    node_id is_only; /* it holds on no other interval of its variable, as abs(x) < 1 does */
+    node_id is_last; /* the solution cannot reach another one */
+};
+
+/* A variable whose rate reads no other one cannot turn back. */
+static struct interval judge_interval(struct rule *r, const struct model_event *part)
+{
+    struct expr_graph *g = r->graph;
+    const struct interval unknown = {r->zero, r->zero}, only = {r->one, r->one};
+    const node_id margin = part->condition, time = node_variable(g, NODE_TIME, 0);
+    const node_id variable = find_lone_variable(r, &margin, 1);
+    if (variable == NODE_NONE) { /* a constant leaves the time as the lone variable */
+        const bool is_constant = (g->node[margin].uses & USES_TIME) == 0 &&
+                                 find_lone_variable(r, (node_id[]){margin, time}, 2) != NODE_NONE;
+        return is_constant ? only : unknown;
+    }
+    const node_id rate = variable != time ? r->model->state[g->node[variable].index].rhs : time;
+    struct turn turn;
+    if (find_lone_variable(r, (node_id[]){variable, rate}, 2) != variable ||
+        !find_turn(g, margin, variable, &turn))
+        return unknown;
+    if (turn.node == NODE_NONE)
+        return only;
+    const node_id curvature = node_mul(g, node_derivative(g, margin, turn.node), turn.curvature);
+    const node_id is_hump = is_positive(g, node_neg(g, curvature));
+    const node_id is_last = either(r, is_hump, avoids_turn(r, variable, turn.offset));
+    return (struct interval){insert(r->model, r->initial, is_hump),
+                             insert(r->model, r->initial, is_last)};
 }
 
 /* Adds the nodes that must vanish for a state to stay 0. */
@@ -482,8 +551,9 @@ static node_id is_extinct(struct rule *r, const struct model_event *part)
 
 static node_id holds_for_the_last_time(struct rule *r, const struct model_event *part)
 {
+    const node_id is_last = judge_interval(r, part).is_last;
     return both(r, holds_initially(r, part),
-                is_passed_once(r, part) ? r->one : is_extinct(r, part));
+                is_last == r->one ? is_last : either(r, is_extinct(r, part), is_last));
 }
 
 /* ---- resets ---- */
@@ -599,13 +669,16 @@ static node_id find_demand(struct rule *r, const struct model_event *e, const st
 static struct verdict judge_reset(struct rule *r, const struct model_event *e)
 {
     const struct effect effect = find_effect(r, e);
-    bool reads_only_time = true, is_repeated = false;
+    bool reads_only_time = true;
+    node_id is_repeated = r->zero;
     for (const struct model_event *part = e; part < r->model->event + e->end; part++) {
         reads_only_time &= is_timed(r, part);
-        is_repeated |= reads_only_time && !is_passed_once(r, part);
+        if (reads_only_time)
+            is_repeated = either(r, negate(r, judge_interval(r, part).is_only), is_repeated);
     }
-    const bool is_clock = reads_only_time && is_repeated;
-    const node_id acts = both(r, effect.changes, is_clock ? effect.is_switch : r->one);
+    const node_id is_clock = reads_only_time ? is_repeated : r->zero;
+    const node_id acts =
+        both(r, effect.changes, node_where(r->graph, is_clock, effect.is_switch, r->one));
     const bool may_switch = effect.is_switch != r->zero && (reads_only_time || effect.is_undone);
     const node_id switches =
         may_switch ? both(r, effect.is_switch, join(r, e, stays_or_is_relay)) : r->zero;

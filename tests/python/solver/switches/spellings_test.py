@@ -23,6 +23,12 @@ RISING = [
     ("asin(x/99)", "pi/2 - acos(x/99)"),
     ("acosh(1 + x)", "2*asinh(sqrt(x/2))"),
 ]
+# Each of these holds where abs(x) > 1.
+OUTSIDE = (
+    *("abs(x) > 1", "x^2 > 1", "x*x > 1", "x^4 > 1", "sqrt(x^2) > 1", "(x - 1)*(x + 1) > 0"),
+    *("max(x, -x) > 1", "hypot(x, 1) > sqrt(2)", "cosh(x) > cosh(1)", "exp(-x^2) < 1/e"),
+    *("sech(x) < sech(1)", "1 - k*x^2 < 1 - k", "x > 1 or x < -1"),
+)
 POSITIVE = "exp(x)", "exp2(x)", "cosh(x)", "erfc(x)", "2 + atan(x)", "2 + erf(x)", "hypot(1, x)"
 
 
@@ -50,6 +56,28 @@ class Spellings(unittest.TestCase):
                 assert_all_done(
                     solve("x' = x/2", let={"f(s)": respell(f)}, **job), [np.log(4), 0], 1e-9
                 )
+
+    def stop_at(self, when, rate, t=3):
+        stop = {"e": {"when": when, "stop": True}}
+        job = {"start": {"x": "x0"}, "x0": [-2, 0.5, 2], "t": t, "output": {"F": "end"}}
+        return solve(f"x' = k*{rate}", events=stop, k=1, **job)
+
+    def test_a_stop_outside_an_interval(self):
+        for when in OUTSIDE:
+            with self.subTest(when):
+                assert_all_done(self.stop_at(when, "x/2"), [0, np.log(4), 0], 1e-9)
+                assert_all_done(self.stop_at(when, "-x/2"), [0, 3, 0], 1e-9)
+                assert_all_done(self.stop_at(when, "-x/2", -3), [0, -np.log(4), 0], 1e-9)
+
+    def test_a_stop_within_an_interval(self):
+        for when in OUTSIDE:
+            with self.subTest(when):
+                assert_all_done(self.stop_at(f"not ({when})", "-1"), [3, 0, 1], 1e-9)
+
+    def test_a_stop_is_ambiguous_if_the_solution_may_reach_its_other_side(self):
+        for when in OUTSIDE[:-1]:
+            with self.subTest(when), self.assertWarnsRegex(hs.PointsWarning, "at_start"):
+                assert_array_equal(self.stop_at(when, "-1")["F"].round(9), [0, 1.5, np.nan])
 
     def test_extrema_crossings_and_means(self):
         outputs = {"F": "max(f(x))", "time": "first(f(x) > f(1.5))", "mean": "mean(f(x))"}
