@@ -14,7 +14,7 @@ from hillsweep import _arrays, _search
 from hillsweep._core import JobError, Plan
 from hillsweep._errors import job_error, type_error, warn
 from hillsweep._function.writer import FunctionWriter, list_changed
-from hillsweep._job import hints, notation
+from hillsweep._job import endless, hints, notation
 from hillsweep._job.convert import (
     check_signature,
     is_array,
@@ -145,7 +145,7 @@ class EquationsWriter(FunctionWriter):
         if start is None and self.function is not None:
             start = self.job.pop("start", None)
         self._write_start(start)
-        self._write_span(keywords)
+        is_endless = self._write_span(keywords)
         self._take_functions(keywords)
         self._write_output(self._pop_key(keywords, "output"))
         index = keywords.get("index", self.job.get("index"))
@@ -184,6 +184,8 @@ class EquationsWriter(FunctionWriter):
             self._complete_with_functions(plain)
         else:
             self._complete()
+        if is_endless:
+            endless.check_stop(self.job.get("events"))
         if self.function is None:
             self._check_replaced(new_let)
 
@@ -230,17 +232,23 @@ class EquationsWriter(FunctionWriter):
             self._take_edited(job, edited)
             self.job |= tiles
 
-    def _write_span(self, keywords: dict[str, Any]) -> None:
-        """Takes the keyword t, or else r if the equations are written with dm/dr."""
+    def _write_span(self, keywords: dict[str, Any]) -> bool:
+        """Takes the keyword t, or else r if the equations are written with dm/dr.
+
+        Returns whether the span is infinite.
+        """
         equations = str(self.job.get("equations"))
         may_be_renamed = "t" not in keywords and any(f"d{x}" in equations for x in keywords)
         t = keywords.pop(self.independent if may_be_renamed else "t", None)
         other_keys = self.job.keys() - self.keywords
         if t is not None and other_keys and self.independent in other_keys:
             del self.job[self.independent]
+        if (bounded := endless.bound(self.job.get("t") if t is None else t)) is not None:
+            t = bounded
         if t is not None:
             hints.warn_if_range("t", t)
             self.job["t"] = to_values("t", t)
+        return bounded is not None
 
     def _write_later_keys(self, keywords: dict[str, Any]) -> None:
         """Takes index, noise and the keywords of a search, unless expressions use their names."""

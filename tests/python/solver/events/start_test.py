@@ -89,6 +89,21 @@ class Waiting(Case):
         job = "c' = -c/10", {"c": 0}, 1, "c(end)"
         self.check(true, *job, events=events, grid={"D": [2, 50, 100]})
 
+    def test_a_condition_that_outlasts_the_first_dose(self) -> None:
+        first = {"first": {"at": 0, "set": {"c": "c + D"}}}
+        job = system("c' = -c", {"c": 0}, 1, "c(end)", grid={"D": [2]})
+        meanings = (stop("c < 5")["stop"], "stop", 2), (event("c < 5", c="c + 1"), "set", 3 / np.e)
+        for own, choice, occurs in meanings:
+            with self.subTest(choice):
+                with self.assertWarns(hs.PointsWarning) as caught:
+                    self.assertTrue(np.isnan(hs.solve(job, events={"low": own} | first)["F"]))
+                remedies = f'"wait", or move them into "start" and add "at_start": "{choice}"'
+                self.assertIn(remedies, str(caught.warning))
+                waits = {"low": own | {"at_start": "wait"}} | first
+                assert_covers(hs.solve(job, events=waits), 2 / np.e, 1e-9)
+                moved = {"start": {"c": "D"}, "events": {"low": own | {"at_start": choice}}}
+                assert_covers(hs.solve(job, **moved), occurs, 1e-9)
+
     def test_a_heater_that_is_on_does_not_start_again(self) -> None:
         start = {"T": 15, "h": "h0"}
         self.check([1, 0], ROOM, start, 1, "count(on)", events=RELAY, grid={"h0": [0, 1]})
@@ -369,6 +384,33 @@ class Stops(Case):
                 self.check_failure(
                     system(equations, start, 9, "end", events=stop(when)), True, 0, later
                 )
+
+    def test_an_infinite_span(self) -> None:
+        def ground(t: float, y: Any) -> float:
+            return y[0]
+
+        ground.terminal = True
+        job = system("x'' = -10", {"x": 5, "x'": 0}, 1, "end")
+        for t, true in (
+            (np.inf, 1),
+            (-np.inf, -1),
+            ((2, np.inf), 3),
+            (np.array([0, 0.5, np.inf]), 1),
+        ):
+            for events in stop("x < 0"), ground:
+                assert_covers(hs.solve(job, t=t, events=events), true, 1e-9, slack=1e-14)
+            assert_covers(hs.solve(job | {"t": t}, events=stop("x < 0")), true, 1e-9, slack=1e-14)
+
+    def test_an_infinite_span_needs_a_stop(self) -> None:
+        job = {"equations": "x' = -1 - x", "start": {"x": 1}, "output": "x(end)"}
+        for keys in {}, {"events": {"kick": event("x < 0", x=1)}}:
+            with self.assertRaisesRegex(hs.JobError, "no event stops") as caught:
+                hs.solve(job, t=np.inf, **keys)
+        self.assertIn('{"done": {"when": "x < 0", "stop": True}}', caught.exception.hint)
+        done = {"done": {"when": "x < 0", "stop": True}}
+        assert_covers(hs.solve(job, t=np.inf, events=done), 0, 1e-9)
+        self.assertIn("steady=True", caught.exception.hint)
+        assert_covers(hs.solve(job, steady=True), -1, 1e-9)
 
 
 class Features(Case):
