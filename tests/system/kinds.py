@@ -29,7 +29,7 @@ UNSOLVABLE = {
 
 # The other kinds of releases 0.12 and 0.13 whose text now has another meaning, or is refused.
 CHANGED = {"cold-room", "spike-at-start", "overshoot", "overshoot-plane", "arrhenius", "arrhenius-plane", "hidden-output",
-           "cut-mean", "window-as-number", "end-without-span", "pump-waits", "pulse-at-rest"}
+           "cut-mean", "window-as-number", "end-without-span", "pump-waits", "pulse-at-rest", "kerb"}
 
 
 def unpack(archive, parent):

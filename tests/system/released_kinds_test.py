@@ -5,12 +5,13 @@ A read-only job opens, and is refused with the cause."""
 
 import json
 import os
+import struct
 import unittest
 
 import numpy
 from house import SLOW, House, read_folder, said_by, until
 from kinds import ARCHIVES, CHANGED, FIXTURES, UNSOLVABLE, assert_same_results, read_arrays, unpack
-from peer import SOLVER
+from peer import SOLVER, crc32c
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
 RESCUED = {"launch"}  # its release failed some of the points that are left, which now get values
@@ -113,6 +114,32 @@ class Kinds(House):
         before = read_arrays(run)
         self.assertIn("read-only", self.client("verify", str(run), code=None, broker=False).stderr)
         self.assertEqual(read_arrays(run)["F"][:-1].tobytes(), before["F"][:-1].tobytes())
+
+    def test_a_job_whose_translation_cannot_be_read_is_read_only(self):
+        """No release has stored such a job. One of format 2 gets the format 3, which refuses its text."""
+        folder, kind, cause = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.folder)[0], "hidden-output", "translation cannot be read"
+        number = next(job["id"] for job in json.loads((folder / "status.json").read_text()) if job["name"] == f"{kind}-half")
+        finished, half, stored = folder / f"runs/{kind}", folder / f"runs/{kind}-half", folder / f"data/jobs/{number}"
+        exported = self.client("results", str(finished), "--format", "csv", broker=False).stdout
+        for place in finished, half, stored:
+            (place / "job.json").write_text((place / "job.json").read_text().replace('"format": 2', '"format": 3'))
+        copy = folder / f"data/copies/{number}.job"  # broker/database/backup.h describes its head
+        data = copy.read_bytes().replace(b'"format": 2', b'"format": 3')
+        head = data[:8] + struct.pack("<I", crc32c(data[16:]))
+        copy.write_bytes(head + struct.pack("<I", crc32c(head)) + data[16:])
+        for file in [*folder.glob(f"runs/{kind}*/.hillsweep/hillsweep.db*"), *folder.glob("data/hillsweep.db*")]:
+            file.unlink()
+        self.assertEqual(self.client("results", str(finished), "--format", "csv", broker=False).stdout, exported)
+
+        before = read_folder(half)
+        self.assertIn("may mean your parameter mu", self.client("run", str(half / "job.json"), "-o", str(half), code=8, broker=False).stderr)
+        self.assertEqual(read_folder(half), before)
+
+        self.data, before = str(folder / "data"), read_arrays(stored)
+        self.broker()
+        self.assertIn(cause, self.client("wait", str(number), code=1).stderr)
+        self.assertEqual(self.status(str(number))["points_done"], (before["status"] != 0).sum())
+        numpy.testing.assert_equal(read_arrays(stored), before)
 
     def check_data(self, folder, kinds):
         self.data = str(folder / "data")

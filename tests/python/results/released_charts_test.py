@@ -119,6 +119,18 @@ class Released(unittest.TestCase):
                 else:
                     assert_array_equal(hs.solve(job, folder=run)["F"], read_arrays(run)["F"])
 
+    def test_a_chart_whose_translation_cannot_be_read_opens(self):
+        """No release has stored such a job. Format 3 refuses this text of format 2."""
+        folder = unpack(FIXTURES / "kinds-0.12.0-rules.tar.xz", self.scratch)[0]
+        file = folder / "charts/hidden-output/job.json"
+        file.write_text(file.read_text().replace('"format": 2', '"format": 3'))
+        chart = hs.load(file.parent)
+        self.assertEqual(chart.job["format"], 3)
+        chart.save(folder / "again.nc")
+        for copy in chart, hs.load(folder / "again.nc"), pickle.loads(pickle.dumps(chart)):
+            self.assert_whole(copy, folder, "hidden-output")
+        self.assertRaisesRegex(hs.JobError, "may mean your parameter mu", hs.solve, chart.job)
+
     def test_saved_charts(self):
         self.for_each_kind(self.check_saved_charts)
 
