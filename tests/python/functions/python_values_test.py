@@ -276,6 +276,20 @@ class Rounding(Case):
         ends = [hs.odeint(rates, [0, x], [0, 1], tfirst=True)[-1, 0] for x in TIES]
         assert_allclose(ends, np.round(TIES), atol=1e-12)
 
+    def test_a_held_variable_rests_on_a_jump_of_a_division(self):
+        held, widths = np.arange(-24, 25) / 20, np.array([0.1, -0.3, 0.7, 0.5])
+        job = {"start": {"x": 0, "n": "a"}, "t": 1, "output": "x(1)", "a": held}
+        for divide in np.floor_divide, np.remainder, np.fmod:
+            for solver in "taylor", "runge-kutta":
+                with self.subTest(divide.__name__, solver=solver):
+                    chart = hs.solve(lambda t, y: [divide(y[1], 0.1), 0], solver=solver, **job)  # noqa: B023
+                    assert_covers(chart, divide(held, 0.1), 1e-9, slack=1e-15)
+                    job_w = job | {"w": widths, "solver": solver}
+                    chart = hs.solve(lambda t, y, w: [divide(y[1], w), 0], **job_w)  # noqa: B023
+                    assert_covers(chart, divide(held[:, None], widths), 1e-9, slack=1e-15)
+        end = hs.odeint(lambda y, t: [y[1] // 0.1, 0], [0, 1], [0, 1], fallback=False)[-1, 0]
+        assert_allclose(end, 9)
+
     def test_a_function_of_time_rests_on_a_tie(self):
         job = {"start": {"x": 0}, "t": 6, "output": "x(end)"}
         assert_covers(hs.solve(lambda t, y: round(int(t) / 2), **job), 7, 1e-9)
