@@ -159,6 +159,18 @@ static struct node_range invert_affine(struct expr_graph *g, struct node_range r
     }
 }
 
+/* The same if u is also clipped. The slope of min(max(u, 0), 1) has an edge in max(u, 0). */
+static struct node_range invert_clipped(struct expr_graph *g, struct node_range r)
+{
+    for (;;) {
+        r = invert_affine(g, r);
+        const struct expr_node x = g->node[r.node];
+        if ((x.op != NODE_MIN && x.op != NODE_MAX) || node_varies(g, x.a) == node_varies(g, x.b))
+            return r;
+        r.node = node_varies(g, x.a) ? x.a : x.b;
+    }
+}
+
 static struct node_range join_ranges(struct expr_graph *g, struct node_range a, struct node_range b)
 {
     const node_id half = SCALE(0.5, SUB(b.centre, a.centre));
@@ -422,7 +434,7 @@ static void examine_node(struct pulse_search *p, node_id n)
     struct node_range r = find_transition(g, x);
     if (r.node == NODE_NONE || !uses_states(g, r.node) || lookup_is_margin(g, r.node))
         return;
-    r = invert_affine(g, r);
+    r = invert_clipped(g, r);
     const struct expr_node inner = g->node[r.node];
     /* The zero of a power is that of its base, which is examined anyway. */
     if (!(find_power(g, inner) > 0 && node_is(g, r.centre, 0) && node_is(g, r.radius, 0)))

@@ -124,6 +124,23 @@ class WeakNoise(unittest.TestCase):
             chart = solve(equations, {"x": 0, "y": 0, "q": 0}, "q(end)", let=let, **keys)
             self.assertEqual((chart.status, chart.error["F"]), (LIMITED, np.inf))
 
+    def test_the_slope_of_a_steep_ramp(self):
+        table = {"table": ([-9, 0, 1e-6, 9], [0, 0, 1, 1]), "interpolation": "linear"}
+        job = ["x' = 1", "q' = r'(x - 1.2345)"], {"x": 0, "q": 0}, "q(end)"
+        ramps = (
+            "min(max(s/d, 0), 1)",
+            "max(0, min(1, s/d))",
+            "min(max(s, 0), d)/d",
+            "1 - max(1 - max(s, 0)/d, 0)",
+            "(abs(s) - abs(s - d))/(2*d)",
+            "where(s < 0, 0, min(s/d, 1))",
+        )
+        for keys in *({"let": {"r(s)": x, "d": 1e-6}} for x in ramps), {"r": table}:
+            with self.subTest(keys):
+                chart = solve(*job, **keys)
+                self.assertEqual((chart.status, chart.error["F"]), (LIMITED, np.inf))
+        assert_covers(solve(*job, let={"r(s)": ramps[0], "d": 0.5}), 1, 0.5)
+
     def test_a_spot_in_several_variables(self):
         spot = "q' = exp(-((x - sin(2))^2 + (x' - cos(2))^2)/d^2)/d"
         job = ["x'' = -x", spot], LAUNCH | {"q": 0}, "q(end)"

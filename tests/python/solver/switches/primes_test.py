@@ -72,6 +72,16 @@ class Remedies(Case):
         bounce = {"wall": {"when": "x > 1", "set": {"x'": "-x'"}}}
         self.accept("x'' = force(x)", -1, let=own, v=1, events=bounce, **PARTICLE)
 
+    def test_the_remedies_under_noise(self):
+        job = COPY | {"noise": "xi", "output": "sample(x(end))", "let": {"r(s)": "step(s - 0.7)"}}
+        self.refuse("x' = r'(t) + 1e-9*xi", **job)
+        ramp = {"let": {"r(s)": "min(max((s - 0.7)/1e-6, 0), 1)"}}
+        assert_covers(hs.solve("x' = r'(t) + 1e-9*xi", **job | ramp), 1, 1e-3, slack=1e-8)
+        own = job | {"let": {"slope(s)": "0*s"}}
+        assert_covers(hs.solve("x' = slope(t) + 1e-9*xi", **own), 0, 1e-3, slack=1e-8)
+        kick = {"kerb": {"at": 0.7, "set": {"x": "x + 1"}}}
+        assert_covers(hs.solve("x' = slope(t) + 1e-9*xi", events=kick, **own), 1, 1e-3, slack=1e-8)
+
     def test_a_kink_under_a_second_prime(self):
         job = {"start": {"x": 0, "x'": 0}, "t": 3, "output": "x(end)"}
         for road in {"let": {"r(s)": "max(s - 1, 0)"}}, {"r": KINK}:
