@@ -178,10 +178,14 @@ static bool may_exceed(const struct queue *q, const struct worker *w)
     return !q->waiting_first || q->waiting_first == w;
 }
 
-/* Returns how much of the budget a worker may use, for results of so many bytes. */
+/* Returns how much of the budget a worker may use, for results of so many bytes. A worker with short
+ * results may be slow only because it waits for the broker, and a smaller window would cut its
+ * results into more messages. It therefore gets at least an equal share. */
 static uint64_t share_of(const struct queue *q, const struct worker *w, double bytes)
 {
-    const double part = speed_part(q, w);
+    const bool is_short = bytes > 0 && bytes < WIRE_WHOLE_MAX;
+    const double equal = is_short && q->workers_up > 0 ? 1 / (double)q->workers_up : 0;
+    const double part = speed_part(q, w) > equal ? speed_part(q, w) : equal;
     const double share = (double)q->config.storage_bytes * (part < 0.5 ? part : 0.5);
     return (uint64_t)(bytes > 0 ? share * bytes / (bytes + RESULT_COSTS) : share);
 }
