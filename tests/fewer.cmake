@@ -26,7 +26,7 @@ if(HILLSWEEP_SANITIZE OR NOT HILLSWEEP_LONG_TESTS)
     set(SIM_SEEDS 3000) # the fewest for which sim requires full coverage
     set(FIGURES_SEEDS 15)
     set(BUSY_SEEDS 40)
-    set(UNEQUAL_SEEDS 120)
+    set(UNEQUAL_SEEDS 300)
     set(SHARING_SEEDS 4 10)
 else()
     set(FEWER_rosenbrock_errors_judge_test JUDGE_NUMBERS=34000)

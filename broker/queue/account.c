@@ -83,6 +83,19 @@ void account_reserve(struct queue *q, struct job_entry *j, struct lease *l)
     update_charges(q, j, l, 0);
 }
 
+/* The worker will never report the processor time that a dropped task has had since its last
+ * report. That time must not count as time without a processor, or an idle worker would stay
+ * "starved". */
+void account_drop(struct queue *q, struct job_entry *j, struct lease *l)
+{
+    struct worker *w = worker_find(q, l->worker);
+    const uint32_t running = w->running;
+    account_reserve(q, j, l);
+    const int64_t from_ms = w->thread.from_ms + q->now_ms - l->reported_ms;
+    if (w->running < running)
+        w->thread.from_ms = from_ms < w->thread_ms ? from_ms : w->thread_ms;
+}
+
 void account_result(struct queue *q, struct job_entry *j, struct worker *w, struct lease *l,
                     const struct wire_msg *result)
 {
@@ -143,8 +156,8 @@ static double extrapolate_tile_ns(const struct worker *w, const struct lease *l)
     const double started_ns = lease_started_ns(l), solved = lease_solved_points(l);
     const double tiles = solved * l->pending / (double)l->pending_points;
     const uint32_t running = lease_count_tiles(l, w->threads);
-    if (l->point_ns > 0 && started_ns > running * INTERVAL_NS)
-        return (started_ns + l->point_ns * ((double)l->pending_points - solved)) / l->pending;
+    if (l->point_ns > 0 && started_ns > lease_count_tasks(l, running) * INTERVAL_NS)
+        return (started_ns + l->point_ns * lease_unsolved_points(l)) / l->pending;
     if (tiles <= 0)
         return fmax(l->tile_ns, started_ns / running);
     const double least_ns = started_ns / fmax(tiles, LEAST_PROGRESS);
@@ -164,12 +177,12 @@ void account_progress(struct queue *q, struct job_entry *j, struct worker *w, st
     const bool is_new = tile_ns != l->tile_ns && tile_ns > 0, is_partial = is_continued(j, tile);
     if (is_new)
         l->tile_ns = tile_ns;
+    const double parts = lease_count_parts(l, j) * lease_count_joined(l) / lease_count_width(l);
     if (j->costs && l->point_ns > 0)
         speed_note_progress(q, j, l, tile,
-                            is_partial ? l->point_ns * job_points_in(j, tile)
-                                       : l->tile_ns * lease_count_parts(l, j));
+                            is_partial ? l->point_ns * job_points_in(j, tile) : l->tile_ns * parts);
     else if (j->costs && is_new && !l->count && !is_partial)
-        speed_note_progress(q, j, l, tile, tile_ns);
+        speed_note_progress(q, j, l, tile, tile_ns * parts);
     update_charges(q, j, l, ns);
 }
 

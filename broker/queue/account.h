@@ -11,6 +11,8 @@
 /* Reserves the estimated cost of the lease's unsolved tiles; nothing once the lease has ended. Must
  * be called when a lease begins or ends, and when the number of its pending tiles changes. */
 void account_reserve(struct queue *q, struct job_entry *j, struct lease *l);
+/* The same after a pending tile has been taken from the lease, or the lease has ended. */
+void account_drop(struct queue *q, struct job_entry *j, struct lease *l);
 
 /* A result has arrived, and its tile is no longer pending. */
 void account_result(struct queue *q, struct job_entry *j, struct worker *w, struct lease *l,

@@ -38,6 +38,7 @@ struct job_entry {
     uint32_t lanes;       /* likewise */
     uint32_t joint_tiles; /* likewise, but at least 1 */
     bool is_lockstep;     /* as reported for the lease that was measured last */
+    bool is_gathered;     /* tiles that were spread over threads have been taken back (split.c) */
     struct tile_table tiles;
     uint32_t frontier;       /* as it is durable: from there on only samples are leased */
     uint32_t frontier_asked; /* as it is to be */
@@ -126,6 +127,13 @@ static inline uint32_t job_points_in(const struct job_entry *j, uint32_t tile)
 {
     return (uint32_t)(job_block_size(j->row_count, j->row_blocks, tile / j->column_blocks) *
                       job_block_size(j->column_count, j->column_blocks, tile % j->column_blocks));
+}
+
+/* Returns how many tiles of a joint lease take the time of one, if their points are in lockstep. */
+static inline uint32_t job_count_lane_tiles(const struct job_entry *j)
+{
+    const uint32_t points = job_points_in(j, j->tiles.count - 1);
+    return points < j->joint_tiles ? j->joint_tiles / points : 1;
 }
 
 /* Returns the number of consecutive points that depend on one another. */

@@ -245,7 +245,7 @@ static void retire_lease(struct queue *q, struct lease *l)
     q->lease_count--;
     l->ended = true;
     if (j) {
-        account_reserve(q, j, l);
+        account_drop(q, j, l);
         remove_from_job(q, j, l);
         if (!worker_holds_job(w, j->id))
             j->holders--;
@@ -281,8 +281,9 @@ void lease_settle(struct queue *q, struct lease *l, uint32_t tile)
     if ((*at & ~LEASE_CLAIMED) == LEASE_PENDING) {
         l->pending--;
         l->pending_points -= count_points(l, j, tile);
-        l->points -= count_points(l, j, tile);
-        account_reserve(q, j, l);
+        /* The thread of a joint lease goes on with all its tiles, and reports their progress. */
+        l->points -= lease_is_joint(l) ? 0 : count_points(l, j, tile);
+        account_drop(q, j, l);
     }
     *at = LEASE_SETTLED;
     struct worker *w = worker_find(q, l->worker);

@@ -114,6 +114,12 @@ static inline uint32_t lease_count_joined(const struct lease *l)
     return lease_is_joint(l) ? l->pending : 1;
 }
 
+/* The same, but with the tiles that were taken back, which the task solves nevertheless. */
+static inline uint32_t lease_count_width(const struct lease *l)
+{
+    return lease_is_joint(l) ? l->tile_count : 1;
+}
+
 /* Returns how many of the lease's pending tiles belong to its first so many tasks. */
 static inline uint32_t lease_count_tiles(const struct lease *l, uint32_t tasks)
 {
@@ -163,10 +169,23 @@ static inline double lease_solved_points(const struct lease *l)
     return points < 0 ? 0 : points < (double)l->pending_points ? points : (double)l->pending_points;
 }
 
-/* Returns how many pieces like the lease's make a tile, or 1 if it has whole tiles. */
+/* Returns the points that the lease's threads have yet to solve. */
+static inline double lease_unsolved_points(const struct lease *l)
+{
+    const double points = (double)l->points - lease_position(l);
+    if (lease_is_joint(l))
+        return points > 0 ? points : 0;
+    return (double)l->pending_points - lease_solved_points(l);
+}
+
+/* Returns the factor from the time of the lease's piece, or of one of its tiles, to that of a tile
+ * in the cost map. It is below 1 if the lease leaves lanes empty, which take their time too. */
 static inline double lease_count_parts(const struct lease *l, const struct job_entry *j)
 {
-    return l->count ? (double)job_points_in(j, l->first_tile) / l->count : 1;
+    if (l->count > 0)
+        return (double)job_points_in(j, l->first_tile) / l->count;
+    const uint32_t lanes = l->is_lockstep || j->is_lockstep ? job_count_lane_tiles(j) : 1;
+    return l->tile_count < lanes ? (double)l->tile_count / lanes : 1;
 }
 
 /* Returns the processor time that the pending tiles have used. */

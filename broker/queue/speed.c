@@ -110,7 +110,8 @@ static void compare_with_reference(const struct queue *q, struct job_entry *j, s
         const double gain = r->variance / (r->variance + variance);
         shift_slowness(j, w, gain * difference);
         r->doubt *= 1 - gain;
-        confirm(r, variance);
+        if (!lease_is_copy(l)) /* its tile was late, so the map is probably wrong there */
+            confirm(r, variance);
         if (other->rating.trust == 0 && !is_sample)
             confirm(&other->rating, variance);
     } else if (r->trust == 0 && r->is_settled) {
@@ -191,8 +192,8 @@ void speed_note_race(struct queue *q, struct job_entry *j, struct lease *origina
 {
     struct worker *a = worker_find(q, original->worker), *b = worker_find(q, copy->worker);
     const double difference =
-        log(copy->point_ns * lease_count_joined(copy) / worker_slowness(b)) -
-        log(original->point_ns * lease_count_joined(original) / worker_slowness(a));
+        log(copy->point_ns * lease_count_width(copy) / worker_slowness(b)) -
+        log(original->point_ns * lease_count_width(original) / worker_slowness(a));
     if (a->rating.trust < b->rating.trust)
         shift_slowness(j, a, -difference);
     else

@@ -175,6 +175,15 @@ static inline uint32_t worker_count_long(const struct worker *w)
     return count;
 }
 
+/* Returns the number of its threads for which it has no task in hand. */
+static inline uint32_t worker_count_free(const struct worker *w)
+{
+    uint32_t tasks = 0;
+    for (const struct lease *l = w->first; l != nullptr && tasks < w->threads; l = l->next)
+        tasks += lease_count_tasks(l, l->unsettled);
+    return tasks < w->threads ? w->threads - tasks : 0;
+}
+
 /* Measures its rate from now on. */
 static inline void worker_count_from(struct worker *w, int64_t now_ms)
 {

@@ -237,8 +237,8 @@ static uint32_t count_free_threads(const struct queue *q)
     uint32_t count = 0;
     for (const struct worker *w = q->ready_first[READY_IDLE]; w; w = w->ready_next)
         if (w->state == WORKER_UP && !w->paused && w->hold_bytes > 0 && w->banned_count == 0 &&
-            w->tiles_in_hand < w->threads && speed_of_thread(w) >= least_speed)
-            count += w->threads - w->tiles_in_hand;
+            speed_of_thread(w) >= least_speed)
+            count += worker_count_free(w);
     return count;
 }
 

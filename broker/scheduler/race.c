@@ -165,14 +165,19 @@ struct races race_review_all(struct queue *q)
     return races;
 }
 
-bool race_is_behind(const struct queue *q, const struct job_entry *j, const struct lease *l)
+bool race_has_rival_within(const struct queue *q, const struct job_entry *j, const struct lease *l,
+                           double ms)
 {
     const uint32_t tile = lease_first_pending(l);
     if (!tile_is_shared(&j->tiles, tile))
         return false;
     for (const struct lease *other = j->leases; other != nullptr; other = other->job_next)
-        if (lease_is_rival(other, l, tile) && other->point_ns > 0 &&
-            forecast_ms(q, other) < forecast_ms(q, l))
+        if (lease_is_rival(other, l, tile) && other->point_ns > 0 && forecast_ms(q, other) < ms)
             return true;
     return false;
+}
+
+bool race_is_behind(const struct queue *q, const struct job_entry *j, const struct lease *l)
+{
+    return race_has_rival_within(q, j, l, forecast_ms(q, l));
 }

@@ -31,7 +31,10 @@ struct races {
  * last is listed. A listed lease stays active for as long as that tile is not taken back. */
 struct races race_review_all(struct queue *q);
 
-/* Whether another holder of the lease's first pending points is measured to end sooner. */
+/* Whether another holder of the lease's first pending points is measured to end within `ms`. */
+bool race_has_rival_within(const struct queue *q, const struct job_entry *j, const struct lease *l,
+                           double ms);
+/* Whether such a holder is measured to end before the lease. */
 bool race_is_behind(const struct queue *q, const struct job_entry *j, const struct lease *l);
 
 /* Returns -1, 0 or 1, as qsort needs it. */

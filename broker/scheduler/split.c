@@ -28,6 +28,11 @@ enum {
     GROWTH_MAX = 8,
 };
 
+/* Tiles are gathered if one of them needs this multiple of the time that a new beginning takes. */
+constexpr double GATHER_GAIN = 1.3;
+/* A lease that has no measured rate after this time is slow too. */
+constexpr int64_t RATE_MS = 2500;
+
 static uint32_t to_points(double points)
 {
     return (uint32_t)fmin(fmax(points, 1), UINT32_MAX);
@@ -71,7 +76,9 @@ static bool is_halved(const struct job_entry *j, double points, uint32_t size)
 
 uint32_t split_count_joint(const struct queue *q, const struct job_entry *j)
 {
-    return (uint32_t)fmin(j->joint_tiles, ceil(j->tiles.count / count_own_threads(q, j)));
+    const double share = ceil(j->tiles.count / count_own_threads(q, j));
+    const uint32_t least = j->is_lockstep ? job_count_lane_tiles(j) : 1;
+    return (uint32_t)fmin(j->joint_tiles, fmax(share, least));
 }
 
 uint32_t split_size(const struct queue *q, const struct job_entry *j, const struct split_tile *s,
@@ -171,17 +178,60 @@ static bool may_split(const struct queue *q, const struct job_entry *j, const st
     return !race_is_behind(q, j, l);
 }
 
+static void recall_pending(struct queue *q, struct lease *l)
+{
+    while (l->pending > 0)
+        lease_recall_tile(q, l, lease_first_pending(l));
+}
+
 /* Takes a slow joint lease back if workers have joined since, which could share its tiles. */
 static bool dissolve_joint(struct queue *q, struct job_entry *j, struct lease *l)
 {
-    const double left_ns = ((double)l->pending_points - lease_solved_points(l)) * l->point_ns;
-    if (!lease_is_joint(l) || (l->is_lockstep && l->pending_points <= JOB_NARROW_LANES) ||
-        lease_is_copy(l) || split_count_joint(q, j) > l->pending / 2 ||
+    const double left_ns = lease_unsolved_points(l) * l->point_ns;
+    if (!lease_is_joint(l) || lease_is_copy(l) || split_count_joint(q, j) > l->pending / 2 ||
         left_ns < fmax(SLOW_NS, LEFT_TIMES * lease_unsaved_ns(l, j)))
         return false;
-    while (l->pending > 0)
-        lease_recall_tile(q, l, lease_first_pending(l));
+    recall_pending(q, l);
     return true;
+}
+
+/* Whether the lease is a copy or leaves lanes empty, and would lose little if it began again. */
+static bool may_gather(const struct job_entry *j, const struct lease *l)
+{
+    if (l->count > 0 || l->adopted || (l->flags & WIRE_LEASE_VERIFY) ||
+        lease_count_unsolved(l) == 0)
+        return false;
+    return (lease_is_copy(l) || l->tile_count < job_count_lane_tiles(j)) &&
+           (lease_started_ns(l) < SLOW_NS || lease_solved_points(l) < lease_unsolved_points(l));
+}
+
+/* Whether no holder of the lease's first pending tile is measured to end within `ms`. */
+static bool is_late(const struct queue *q, const struct job_entry *j, const struct lease *l,
+                    double ms)
+{
+    if (l->point_ns > 0 ? 1000 * eta_lease_seconds(q, l) <= ms : q->now_ms - l->out_ms < RATE_MS)
+        return false;
+    return !race_has_rival_within(q, j, l, ms);
+}
+
+/* Few tiles are spread over all threads, in case their points do not advance in lockstep. If they
+ * do, a fast thread can solve the tiles of slow ones in its empty lanes, but only from the start.
+ * The spread tiles are then taken back, once in a job, and go out again in full joint leases. */
+static bool gather_tiles(struct queue *q, struct job_entry *j, const struct lease *fast)
+{
+    if (!j->is_lockstep || j->is_gathered || lease_is_copy(fast) || !may_gather(j, fast))
+        return false;
+    const double again_ms = 1e-6 * fast->point_ns * (double)fast->points /
+                            worker_thread_share(worker_of_lease(q, fast));
+    for (const struct lease *l = j->leases; l != nullptr && !j->is_gathered; l = l->job_next)
+        j->is_gathered = l->worker != fast->worker && may_gather(j, l) &&
+                         is_late(q, j, l, GATHER_GAIN * again_ms);
+    for (struct lease *l = j->leases, *next; l != nullptr && j->is_gathered; l = next) {
+        next = l->job_next;
+        if (may_gather(j, l))
+            recall_pending(q, l);
+    }
+    return j->is_gathered;
 }
 
 /* Returns whether the lease was interrupted. */
@@ -191,7 +241,7 @@ static bool review_lease(struct queue *q, const struct worker *w, struct lease *
     if (!may_split(q, j, l))
         return false;
     j->is_lockstep = l->is_lockstep;
-    if (dissolve_joint(q, j, l))
+    if (dissolve_joint(q, j, l) || gather_tiles(q, j, l))
         return true;
     const uint32_t running = lease_count_tiles(l, w->threads);
     const double points = (double)l->pending_points / l->pending; /* all of these are per tile */

@@ -364,6 +364,7 @@ static void progress(struct pool *c, int64_t now_ms)
         th->task->points_done = (uint64_t)points / j->lanes * j->lanes;
         th->task->partial = (uint64_t)((points - (double)th->task->points_done) * WIRE_POINT_PARTS);
         th->task->milestones = (uint64_t)ran;
+        th->task->is_lockstep = j->joint_tiles > 1 && th->task->count == 1; /* as in cost_us */
     }
 }
 

@@ -181,12 +181,6 @@ static struct outcome solve_job(const struct plan *p, uint32_t workers, bool is_
     return o;
 }
 
-/* A job with few joint tiles gives each thread a single one, which takes as long as four. */
-static double get_factor(enum kind kind)
-{
-    return kind == JOINT_TILES ? 4 : TIME_FACTOR;
-}
-
 static int print_delays(uint64_t seeds)
 {
     double worst[KINDS] = {};
@@ -194,7 +188,7 @@ static int print_delays(uint64_t seeds)
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         const struct plan p = draw_plan(seed, false);
         const struct outcome alone = solve_job(&p, 1, false), all = solve_job(&p, p.count, false);
-        const double delay_s = all.seconds - get_factor(p.kind) * alone.seconds;
+        const double delay_s = all.seconds - TIME_FACTOR * alone.seconds;
         if (delay_s > ALLOWANCE_S)
             printf("seed %llu, %s: %.1f s, but %.1f s alone\n", (unsigned long long)seed,
                    kind_names[p.kind], all.seconds, alone.seconds);
@@ -204,7 +198,7 @@ static int print_delays(uint64_t seeds)
     for (enum kind kind = 0; kind < KINDS; kind++) {
         char what[80];
         snprintf(what, sizeof what, "%s: time beyond %.1f x the fastest worker's", kind_names[kind],
-                 get_factor(kind));
+                 TIME_FACTOR);
         missed += figures_report(what, worst[kind], ALLOWANCE_S, "s");
     }
     return missed;

@@ -1,6 +1,7 @@
 /* A few slow points are shared among idle workers, but only where that makes them end sooner. */
 #include "tests/unit/broker/scheduler_world.h"
 
+#include "broker/queue/worker.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -146,6 +147,19 @@ static void a_faster_worker_keeps_its_copy(void **state)
     assert_int_equal(run_race(&r, 12, 1000), 12);
 }
 
+static void a_dropped_copy_does_not_make_its_worker_seem_starved(void **state)
+{
+    struct world *w = start_race(*state, TILE_MS).world;
+    struct err err;
+    world_advance(w, 1900);
+    assert_int_equal(w->workers[1].held_count, 1);
+    assert_int_equal(scheduler_job_cancel(w->q, w->now_ms, 1, &err), 0);
+    world_act(w);
+    assert_int_equal(w->workers[1].held_count, 0);
+    world_beat(w, 1);
+    assert_true(worker_thread_share(worker_find(w->q, w->workers[1].number)) > 0.9);
+}
+
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, world_setup, world_teardown)
 
 int main(void)
@@ -156,6 +170,7 @@ int main(void)
         IN_WORLD(six_points_in_lockstep_become_two_pieces),
         IN_WORLD(an_equal_worker_is_probed_once_and_helps_only_if_the_holder_starves),
         IN_WORLD(a_faster_worker_keeps_its_copy),
+        IN_WORLD(a_dropped_copy_does_not_make_its_worker_seem_starved),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
