@@ -4,6 +4,7 @@
 
 #include "common/job/notation/name_list.h"
 #include "common/job/notation/parameters.h"
+#include "common/job/stored.h"
 #include "common/migration/migration.h"
 #include <assert.h>
 #include <string.h>
@@ -27,11 +28,12 @@ static void edit_text(const char *text, size_t size)
     }
 }
 
-static struct job *read_again(const struct buf *written)
+static struct job *read_again(const struct buf *written, bool is_stored)
 {
+    const struct migration_input input = {
+        .bytes = written->data, .len = written->len, .is_stored = is_stored};
     struct job *job = NULL;
-    (void)migration_read((struct migration_input){.bytes = written->data, .len = written->len}, &job,
-                         NULL);
+    (void)migration_read(input, &job, NULL);
     assert(job);
     return job;
 }
@@ -46,13 +48,15 @@ static void read_text(const uint8_t *data, size_t size, bool is_stored)
         return;
     }
     struct buf text = {0}, second = {0}, document = {0};
+    /* A job whose translation is refused opens only where it is stored. */
+    const bool must_be_stored = is_stored && job_get_stored(job)->untranslated != NULL;
     job_format(job, &text);
-    struct job *again = read_again(&text);
+    struct job *again = read_again(&text, must_be_stored);
     job_format(again, &second);
     assert(second.len == text.len && memcmp(second.data, text.data, text.len) == 0);
     job_destroy(again);
     job_encode(job, &document);
-    job_destroy(read_again(&document));
+    job_destroy(read_again(&document, must_be_stored));
     job_destroy(job);
     buf_fini(&text);
     buf_fini(&second);
