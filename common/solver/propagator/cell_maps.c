@@ -135,6 +135,7 @@ int cell_maps_create(const struct cell_maps_request *r, struct cell_maps **out,
     struct cell_maps *m = mem_alloc(1, sizeof *m);
     const double *end = r->mesh->course->final_time;
     *m = (struct cell_maps){.final_time = {end[0], end[1]},
+                            .background_peak = course_find_peaks(r->mesh->course),
                             .bytes = sizeof *m,
                             .plane = r->plane,
                             .kernel = propagator_kernel_for(r->isa),
@@ -166,7 +167,8 @@ void cell_maps_destroy(void *maps)
         return;
     for (size_t k = 0; k < m->block_count; k++)
         node_block_release(m->block[k]);
-    void *const owned[] = {(void *)m->block, m->item, m->arc, m->group, m->bounds, m->sums, m};
+    void *const owned[] = {(void *)m->block,   m->item, m->arc, m->group, m->bounds, m->sums,
+                           m->background_peak, m};
     for (size_t k = 0; k < sizeof owned / sizeof *owned; k++)
         mem_free(owned[k]);
 }

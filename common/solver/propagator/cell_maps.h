@@ -33,7 +33,8 @@ struct cell_maps {
     size_t count, map_count, arc_count, group_count, place_count;
     size_t functions_max, terms_max; /* of any expansion */
     double final_time[2];
-    size_t bytes; /* that belong to this thread */
+    double *background_peak; /* [state] */
+    size_t bytes;            /* that belong to this thread */
 
     const struct plane *plane;
     const struct propagator_kernel *kernel;

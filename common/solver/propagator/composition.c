@@ -226,13 +226,16 @@ static bool meets_tolerance(const struct composition *c, size_t signal, size_t l
     const struct linear_system *s = c->system;
     const struct model *m = c->table->model;
     const size_t j = s->signal[signal].observable, state = output_check_find_state(m, j);
-    double peak = c->signal[signal].verdict.size.lane[lane];
+    const struct lane_verdict *v = &c->signal[signal].verdict;
+    if (state == SIZE_MAX || m->observable[j].moment == 2)
+        return m->observable[j].moment == 1 ||
+               v->error.lane[lane] <= m->tolerance * v->size.lane[lane];
+    double peak = find_greater(v->size.lane[lane], c->maps->background_peak[state]);
     for (size_t i = 0; i < s->n; i++)
-        if (s->state[i] == state && m->observable[j].moment < 2)
+        if (s->state[i] == state)
             peak = find_greater(c->state_peak[i].lane[lane], peak);
-    const double atol = state != SIZE_MAX && m->observable[j].moment < 2 ? m->state[state].atol : 0;
     return m->observable[j].moment == 1 ||
-           c->signal[signal].verdict.error.lane[lane] <= m->tolerance * peak + atol;
+           v->error.lane[lane] <= m->tolerance * peak + m->state[state].atol;
 }
 
 /* Returns those of the lanes on which a complete signal is accurate. */

@@ -375,6 +375,21 @@ void course_enclose(const struct course *c, const struct course_step *step, cons
             track_enclose(t, whole, i, fraction, value + i * stride, width + i * stride);
 }
 
+double *course_find_peaks(const struct course *c)
+{
+    const struct track *t = c->pilot.track;
+    const size_t states = c->system->model->state_count;
+    double *peak = mem_alloc(states, sizeof *peak);
+    for (size_t k = 0; c->system->has_background && k < track_count_steps(t); k++) {
+        const struct track_step *step = track_find_step(t, k);
+        for (size_t i = 0; i < states; i++)
+            peak[i] = find_greater(fabs(track_find_polynomials(t, step)[i * step->terms]), peak[i]);
+    }
+    for (size_t i = 0; i < c->system->n; i++)
+        peak[c->system->state[i]] = 0;
+    return peak;
+}
+
 static bool is_initial(const struct course_step *step)
 {
     return step->start == step->end && step->event == COURSE_NO_EVENT;

@@ -67,6 +67,9 @@ void course_fini(struct course *c);
 void course_enclose(const struct course *c, const struct course_step *step, const double range[2],
                     double *value, double *width, size_t stride);
 
+/* Returns owned [state]: lower bounds on the peaks of the moduli of the background, and 0 for x. */
+double *course_find_peaks(const struct course *c);
+
 /* Returns the values that are read in a step or in a part of it. Those at the instant of its end
  * belong to it, so they precede the events of that instant. */
 struct index_range course_find_values(const struct course *c, size_t signal,

@@ -97,6 +97,11 @@ class Equations(unittest.TestCase):
             equations, {"F": "max(x)", "G": "x(end) + y(7)"}, start=start, t=40, **SPRINGS
         )
 
+    def test_a_background_near_its_zero(self):
+        equations = ["y'' = -y", "x'' + d*x' + (w + y^2)*x = sin(t^2/60)"]
+        keys = {"start": REST | {"y": 1, "y'": 0}, "t": 60} | SPRINGS
+        solve_by_maps(equations, output={"F": "x(end)", "G": "y(18.5*pi)"}, **keys)
+
     def test_a_background_with_events(self):
         equations = ["v' = 1 + v^2", "x'' + d*x' + w^2*x = v"]
         events = {"spike": {"when": "v > 3", "set": {"v": 0}}}
