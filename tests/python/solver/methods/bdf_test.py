@@ -159,6 +159,28 @@ class Errors(unittest.TestCase):
         self.assertEqual(list_finishers(work), {"bdf": RATES.size})
         assert_all_done(chart, 2 + np.exp(-DECAY * np.outer(RATES, TIMES)), 3e-3)
 
+    def test_a_start_at_rest(self):
+        """The sum of the cells solves x' = source - p*x."""
+        p, decay = RATES, np.exp(-RATES)
+        sine = (p * np.sin(1) - np.cos(1) + decay) / (1 + p**2)
+        for source, t, true in [
+            ("sin(t)", [0, 1], sine),
+            ("sin(t - 2)", [2, 3], sine),
+            ("sin(t - 1)*(t > 1)", [0, 2], sine),
+            ("t*exp(-p*t)", [0, 1], decay / 2),
+            ("t^3*exp(-p*t)", [0, 1], decay / 4),
+        ]:
+            for loss, tolerance in ("u[j]", 1e-4), ("u[j]", 1e-8), ("max(u[j], 0)", 1e-4):
+                equations = "u[j]' = 2*N^2*(u[max(j - 1, 0)] - 2*u[j] + u[min(j + 1, N - 1)])"
+                equations += f" - p*{loss} + (j == 0)*{source}"
+                keys = {"start": {"u[j]": 0}, "output": {"F": "sum(u[j](end), j)"}, "t": t}
+                with self.subTest(source, loss=loss, tolerance=tolerance):
+                    chart, work = solve_and_count(
+                        HEAT, equations=equations, p=p, tolerance=tolerance, solver="bdf", **keys
+                    )
+                    self.assertEqual(list_finishers(work), {"bdf": RATES.size})
+                    assert_all_done(chart, true, 10 * tolerance)
+
     def test_a_narrow_pulse(self):
         rates = {"z": "x", "x": "1e5*(exp(-((t - 6.3)/w)^2)/w - x)"}
         keys = {"t": 10, "w": np.geomspace(1e-4, 0.1, 8), "output": {"F": "z(end)"}}
