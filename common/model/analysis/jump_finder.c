@@ -29,6 +29,7 @@ struct entry {
     bool *uses;        /* [parameter_count] */
     bool is_swept;     /* the argument takes all values between its bounds */
     bool is_probed;    /* a jump between those bounds is only suspected */
+    bool is_presumed;  /* it is suspected at every point */
     size_t extreme[2]; /* outputs of the probe */
 };
 
@@ -245,6 +246,16 @@ static bool search_entry(const struct jump_finder *f, const struct entry *e,
     return jump_search_run(e->search, in, x);
 }
 
+void jump_finder_presume_jumps(struct jump_finder *f)
+{
+    double value = GENERIC;
+    double **parameter AUTO_FREE = mem_alloc(f->model->parameter_count + 1, sizeof *parameter);
+    for (size_t j = 0; j < f->model->parameter_count; j++)
+        parameter[j] = &value;
+    for (struct entry *e = f->entry; e < f->entry + f->count; e++)
+        e->is_presumed = e->is_probed && search_entry(f, e, parameter, 0, nullptr);
+}
+
 static bool repeats_previous(const struct jump_finder *f, const struct entry *e,
                              double *const *parameter, size_t i)
 {
@@ -260,9 +271,9 @@ void jump_finder_screen(const struct jump_finder *f, double *const *parameter, s
     for (size_t i = 0; i < count; i++)
         verdict[i] = JUMP_AVOIDED;
     for (const struct entry *e = f->entry; e < f->entry + f->count; e++) {
-        bool has_jump = false;
+        bool has_jump = e->is_presumed;
         for (size_t i = 0; i < count; i++) {
-            if (!repeats_previous(f, e, parameter, i))
+            if (!e->is_presumed && !repeats_previous(f, e, parameter, i))
                 has_jump = search_entry(f, e, parameter, i, nullptr);
             if (has_jump && verdict[i] != JUMP_PASSED)
                 verdict[i] = e->is_probed ? JUMP_SUSPECTED : JUMP_PASSED;
@@ -282,6 +293,42 @@ struct model *jump_finder_derive_probe(const struct jump_finder *f)
     m->has_local_control = true;
     m->has_statistical_control = false;
     model_compact(m, m->parameter_count);
+    return m;
+}
+
+size_t jump_finder_count_extremes(const struct jump_finder *f)
+{
+    return f->model->output_count;
+}
+
+static struct observable get_extreme(const struct model *m, size_t output)
+{
+    return m->observable[m->graph.node[m->output[output].node].index];
+}
+
+struct model *jump_finder_extend_model(const struct jump_finder *f, const struct model *job,
+                                       size_t *observable)
+{
+    const struct model *own = f->model;
+    bool is_plain = f->span[0] == own->times.from && f->span[1] == own->times.to;
+    node_id *rate AUTO_FREE = model_list_rates(own, 0);
+    for (size_t k = 0; k < own->output_count; k++) {
+        const node_id n = get_extreme(own, k).node;
+        is_plain &= own->graph.node[n].op == NODE_STATE ||
+                    node_contains(&own->graph, rate, own->state_count, n);
+    }
+    if (!is_plain)
+        return nullptr;
+    struct model *m = model_copy(job);
+    node_id *image AUTO_FREE = mem_alloc(own->graph.count, sizeof *image);
+    for (size_t k = 0; k < own->output_count; k++) {
+        struct observable o = get_extreme(own, k);
+        for (size_t n = 0; n < own->graph.count; n++)
+            image[n] = NODE_NONE;
+        node_transfer(&m->graph, &own->graph, &o.node, 1, image, &o.node);
+        const node_id extreme = model_add_observable(m, &o);
+        observable[k] = m->graph.node[extreme].index;
+    }
     return m;
 }
 

@@ -241,9 +241,10 @@ static struct place *list_places(const struct run *r, const struct source *s, si
     struct buf levels AUTO_FINI = {};
     list_levels(s, value, n, is_bounded(r->interval), &levels);
     const double *level = (const void *)levels.data;
-    *count = n + levels.len / sizeof *level;
-    struct place *place = mem_alloc(*count, sizeof *place);
-    for (size_t i = 0; i < n; i++)
+    const bool is_clear = s->is_affine && is_bounded(r->interval) && levels.len == 0;
+    *count = is_clear ? 0 : n + levels.len / sizeof *level;
+    struct place *place = mem_alloc(*count + 1, sizeof *place);
+    for (size_t i = 0; !is_clear && i < n; i++)
         place[i] = (struct place){u[i], find_nearest_level(s, value[i]), NAN};
     for (size_t k = 0; n + k < *count; k++) {
         size_t best = 0;
@@ -296,7 +297,7 @@ static struct place *find_places(const struct run *r, const struct source *s, si
 {
     size_t all, inside = 0;
     struct place *place = list_places(r, s, &all);
-    for (int k = 0; k < ITERATIONS_MAX && refine_places(r, s, place, all); k++)
+    for (int k = 0; all > 0 && k < ITERATIONS_MAX && refine_places(r, s, place, all); k++)
         continue;
     for (size_t i = 0; i < all; i++)
         if (is_inside(r->interval, place[i]))
@@ -372,6 +373,8 @@ static bool has_jump(struct run *r, const struct source *s)
 {
     size_t count;
     struct place *place AUTO_FREE = find_places(r, s, &count);
+    if (count == 0)
+        return false;
     double *height AUTO_FREE = measure_jumps(r, place, count), total = 0;
     for (size_t k = 0; k < count; k++) {
         total += s->level_count > 1 ? height[k] : 0;

@@ -9,9 +9,10 @@
 
 struct jump_check;
 
-/* Borrows both. Returns owned. */
+/* Borrows both. `may_join` allows a joint run (joint_run.h). Returns owned. */
 struct jump_check *jump_check_create(const struct jump_finder *finder,
-                                     const struct model_problem *problem, enum isa isa);
+                                     const struct model_problem *problem, enum isa isa,
+                                     bool may_join);
 void jump_check_destroy(struct jump_check *c);
 
 /* Fails these points. Solves the others with `next`, and returns as it does. */

@@ -2,8 +2,6 @@
 #include "common/solver/plan/precondition_check.h"
 
 #include "common/model/analysis/preconditions.h"
-#include "common/solver/method/point_listener.h"
-#include "common/solver/method/point_subset.h"
 
 /* The evaluator gives 0, or 1 plus the number of the first violated precondition. It gives NaN if
  * an earlier one is undefined. */
@@ -29,41 +27,14 @@ void precondition_check_fini(struct precondition_check *c)
     model_destroy(c->model);
 }
 
-static void fail_point(struct point_table *t, size_t point, const char *reason)
-{
-    point_table_reject(t, point, reason);
-    point_listener_report(t, point);
-}
-
-static void fail_violations(const struct precondition_check *c, struct point_table *points,
-                            bool *is_valid)
+static void explain_violations(const struct precondition_check *c, const struct point_table *points,
+                               const char **reason)
 {
     double *number AUTO_FREE = mem_alloc(points->count + 1, sizeof *number);
-    if (c->model != NULL)
-        point_table_evaluate(points, c->evaluator, 0, points->count, &number, NULL);
-    for (size_t i = 0; i < points->count; i++) {
-        is_valid[i] = c->model == NULL || !(number[i] > 0); /* the methods explain a NaN */
-        if (!is_valid[i])
-            fail_point(points, i, c->model->output[(size_t)number[i] - 1].name);
-    }
-}
-
-static int fail_ambiguous_waits(struct start_probe *probe, struct point_table *points,
-                                bool *is_valid, const struct progress *progress)
-{
-    const struct model_event **culprit AUTO_FREE =
-        mem_alloc(points->count + 1, sizeof(const struct model_event *));
-    if (start_probe_run(probe, points, culprit, progress) != 0)
-        return -1;
-    for (size_t i = 0; i < points->count; i++) {
-        if (culprit[i] == NULL || !is_valid[i])
-            continue;
-        struct buf reason AUTO_FINI = {0};
-        preconditions_explain_start(culprit[i], &reason);
-        fail_point(points, i, buf_text(&reason));
-        is_valid[i] = false;
-    }
-    return 0;
+    point_table_evaluate(points, c->evaluator, 0, points->count, &number, NULL);
+    for (size_t i = 0; i < points->count; i++)
+        if (number[i] > 0) /* the methods explain a NaN */
+            reason[i] = c->model->output[(size_t)number[i] - 1].name;
 }
 
 int precondition_check_solve(const struct precondition_check *c, struct start_probe *probe,
@@ -72,9 +43,12 @@ int precondition_check_solve(const struct precondition_check *c, struct start_pr
 {
     if (c->model == NULL && probe == NULL)
         return point_solver_run(next, points, progress);
-    bool *is_valid AUTO_FREE = mem_alloc(points->count + 1, sizeof *is_valid);
-    fail_violations(c, points, is_valid);
-    if (probe != NULL && fail_ambiguous_waits(probe, points, is_valid, progress) != 0)
+    enum joint_state *state AUTO_FREE = mem_alloc(points->count + 1, sizeof *state);
+    const char **reason AUTO_FREE = (const char **)mem_alloc(points->count + 1, sizeof *reason);
+    if (c->model != NULL)
+        explain_violations(c, points, reason);
+    if (probe != NULL && start_probe_run(probe, points, state, reason, progress) != 0)
         return -1;
-    return point_subset_solve(next, points, is_valid, progress);
+    const struct progress later = joint_run_advance(progress, state, points->count);
+    return joint_run_conclude(next, points, state, reason, &later);
 }

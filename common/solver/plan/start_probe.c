@@ -19,10 +19,15 @@ struct start_probe {
     struct evaluator *ambiguity; /* of each of them */
     struct model *model;         /* NULL until it is needed */
     void *shared, *workspace;    /* NULL if the methods refuse that model */
+    struct buf *reason;          /* of each watched event */
+    bool may_join;
+    struct joint_run *joint; /* NULL until it is needed */
+    size_t *occurrence;      /* the observable of each watched event in that run */
 };
 
 /* The levels of a nested result have been probed together. */
-struct start_probe *start_probe_create(const struct model_problem *problem, enum isa isa)
+struct start_probe *start_probe_create(const struct model_problem *problem, enum isa isa,
+                                       bool may_join)
 {
     const struct model *m = problem->model;
     struct start_probe p = {problem, isa, .event = mem_alloc(m->event_count + 1, sizeof *p.event)};
@@ -37,6 +42,10 @@ struct start_probe *start_probe_create(const struct model_problem *problem, enum
         return NULL;
     }
     p.ambiguity = evaluator_create(m, node, p.count);
+    p.may_join = may_join;
+    p.reason = mem_alloc(p.count, sizeof *p.reason);
+    for (size_t j = 0; j < p.count; j++)
+        preconditions_explain_start(&m->event[p.event[j]], &p.reason[j]);
     return mem_copy(&p, 1, sizeof p);
 }
 
@@ -50,6 +59,11 @@ void start_probe_destroy(struct start_probe *p)
     }
     model_destroy(p->model);
     evaluator_destroy(p->ambiguity);
+    joint_run_destroy(p->joint);
+    for (size_t j = 0; j < p->count; j++)
+        buf_fini(&p->reason[j]);
+    mem_free(p->reason);
+    mem_free(p->occurrence);
     mem_free(p->event);
     mem_free(p);
 }
@@ -84,6 +98,13 @@ static struct observable observe_release(struct model *m, const struct model_eve
     return o;
 }
 
+static struct observable observe_occurrence(size_t event)
+{
+    struct observable o = observable_of(OBSERVE_FIRST);
+    o.trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, event, false};
+    return o;
+}
+
 static void add_time(struct model *m, const struct model_event *e, struct observable o)
 {
     node_id time = model_add_observable(m, &o);
@@ -111,8 +132,7 @@ static void add_times(struct model *m, size_t event)
     const struct model_event *e = &m->event[event];
     const bool must_leave = may_demand(&m->graph, e->start.is_ambiguous, START_MUST_LEAVE);
     const bool must_occur = may_demand(&m->graph, e->start.is_ambiguous, START_MUST_OCCUR);
-    struct observable occurrence = observable_of(OBSERVE_FIRST);
-    occurrence.trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, event, false};
+    const struct observable occurrence = observe_occurrence(event);
     add_time(m, e, must_leave ? observe_release(m, e) : occurrence);
     add_time(m, e, must_leave && !must_occur ? observe_release(m, e) : occurrence);
     if (must_occur && m->noise == NULL) {
@@ -142,7 +162,72 @@ static void set_up(struct start_probe *p)
         p->workspace = problem.planner->workspace_create(p->shared, p->isa);
 }
 
-/* ---- solving ---- */
+/* ---- the joint run ---- */
+
+/* The values of `is_ambiguous` in a batch. */
+struct demands {
+    const struct start_probe *probe;
+    double **of; /* [watched event][point] */
+};
+
+static void set_up_joint_run(struct start_probe *p)
+{
+    struct model *m = model_copy(p->problem->model);
+    p->occurrence = mem_alloc(p->count, sizeof *p->occurrence);
+    for (size_t j = 0; j < p->count; j++) {
+        if (!may_demand(&m->graph, m->event[p->event[j]].start.is_ambiguous, START_MUST_OCCUR))
+            continue;
+        const struct observable o = observe_occurrence(p->event[j]);
+        const node_id time = model_add_observable(m, &o);
+        p->occurrence[j] = m->graph.node[time].index;
+    }
+    p->joint = joint_run_create(p->problem, m, p->isa);
+}
+
+/* Returns the number of the events that demand at least this much of a point. */
+static size_t count_demands(const struct demands *d, size_t point, enum start_demand least)
+{
+    size_t count = 0;
+    for (size_t j = 0; j < d->probe->count; j++)
+        count += d->of[j][point] >= least;
+    return count;
+}
+
+static bool needs_only_occurrences(const struct demands *d, size_t point)
+{
+    const size_t count = count_demands(d, point, START_MUST_OCCUR);
+    return count > 0 && count == count_demands(d, point, START_MUST_LEAVE) &&
+           count_demands(d, point, START_FAILS) == 0;
+}
+
+static bool has_occurrences(const void *arg, const struct point_table *t, size_t k, size_t original)
+{
+    const struct demands *d = arg;
+    for (size_t j = 0; j < d->probe->count; j++)
+        if (d->of[j][original] > 0 && isnan(t->observed[d->probe->occurrence[j]].value[k]))
+            return false;
+    return true;
+}
+
+static int solve_jointly(struct start_probe *p, const struct demands *d, struct point_table *points,
+                         enum joint_state *state, const char *const *reason,
+                         const struct progress *progress)
+{
+    bool has_any = false;
+    for (size_t i = 0; p->may_join && i < points->count; i++)
+        if (reason[i] == NULL && needs_only_occurrences(d, i)) {
+            state[i] = JOINT_SELECTED;
+            has_any = true;
+        }
+    if (!has_any)
+        return 0;
+    if (p->joint == NULL)
+        set_up_joint_run(p);
+    return joint_run_solve(p->joint, (struct joint_judge){has_occurrences, d}, points, state,
+                           progress);
+}
+
+/* ---- the probe ---- */
 
 /* A point that fails, or whose release stays undecided, is left to the job's own methods. */
 static bool misses(const struct point_table *t, size_t point, size_t watched, double demand)
@@ -170,31 +255,15 @@ static double *find_spans(const struct point_table *t)
     return span;
 }
 
-/* Lists the points at which any event is ambiguous, and returns their number. */
-static size_t select_points(const struct start_probe *p, double *const *is_ambiguous, size_t count,
-                            size_t *place)
+static int probe_points(struct start_probe *p, const struct demands *d,
+                        const struct point_table *points, const enum joint_state *state,
+                        const char **reason, const struct progress *progress)
 {
-    size_t selected = 0;
-    for (size_t i = 0; i < count; i++) {
-        bool is_any = false;
-        for (size_t j = 0; j < p->count; j++)
-            is_any |= is_ambiguous[j][i] > 0;
-        place[selected] = i;
-        selected += is_any;
-    }
-    return selected;
-}
-
-int start_probe_run(struct start_probe *p, const struct point_table *points,
-                    const struct model_event **culprit, const struct progress *progress)
-{
-    double **is_ambiguous AUTO_FREE = mem_alloc(p->count, sizeof *is_ambiguous);
-    double *rows AUTO_FREE = mem_alloc(p->count * points->count + 1, sizeof *rows);
-    size_t *place AUTO_FREE = mem_alloc(points->count + 1, sizeof *place);
-    for (size_t j = 0; j < p->count; j++)
-        is_ambiguous[j] = rows + j * points->count;
-    point_table_evaluate(points, p->ambiguity, 0, points->count, is_ambiguous, NULL);
-    const size_t count = select_points(p, is_ambiguous, points->count, place);
+    size_t *place AUTO_FREE = mem_alloc(points->count + 1, sizeof *place), count = 0;
+    for (size_t i = 0; i < points->count; i++)
+        if (reason[i] == NULL && state[i] != JOINT_CLEARED &&
+            count_demands(d, i, START_MUST_LEAVE) > 0)
+            place[count++] = i;
     if (count > 0 && p->model == NULL)
         set_up(p);
     if (count == 0 || p->workspace == NULL)
@@ -210,8 +279,23 @@ int start_probe_run(struct start_probe *p, const struct point_table *points,
     double *span AUTO_FREE = find_spans(&t);
     for (size_t k = 0; status == 0 && k < count; k++)
         for (size_t j = p->count; j-- > 0;)
-            if (span[k] != 0 && misses(&t, k, j, is_ambiguous[j][place[k]]))
-                culprit[place[k]] = &p->problem->model->event[p->event[j]];
+            if (span[k] != 0 && misses(&t, k, j, d->of[j][place[k]]))
+                reason[place[k]] = buf_text(&p->reason[j]);
     point_table_fini(&t);
     return status;
+}
+
+int start_probe_run(struct start_probe *p, struct point_table *points, enum joint_state *state,
+                    const char **reason, const struct progress *progress)
+{
+    double **demand AUTO_FREE = mem_alloc(p->count, sizeof *demand);
+    double *rows AUTO_FREE = mem_alloc(p->count * points->count + 1, sizeof *rows);
+    for (size_t j = 0; j < p->count; j++)
+        demand[j] = rows + j * points->count;
+    point_table_evaluate(points, p->ambiguity, 0, points->count, demand, NULL);
+    const struct demands d = {p, demand};
+    if (solve_jointly(p, &d, points, state, reason, progress) != 0)
+        return -1;
+    const struct progress later = joint_run_advance(progress, state, points->count);
+    return probe_points(p, &d, points, state, reason, &later);
 }

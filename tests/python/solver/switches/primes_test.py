@@ -194,6 +194,22 @@ class Avoided(Case):
         true = np.array([0.5, 1.999]) * sin(3)
         self.fail_last("x'' = -V'(x)", true, let=well, v=[0.5, 1.999, 2.001], **PARTICLE)
 
+    def test_such_a_jump_needs_no_second_integration(self):
+        speeds = np.array([0.5, 1, 1.9])
+        job = {"let": {"V(s)": "s^2/2 + s^4/4 + 5*(s > 2)"}, "v": speeds, **PARTICLE}
+        for keys in {}, {"error_control": "local"}, {"output": "x", "t": [0, 1, 3]}:
+            with self.subTest(keys):
+                chart, counts = work.solve_and_count("x'' = -V'(x)", **job | keys)
+                self.assertEqual(work.list_finishers(counts), {"taylor": speeds.size})
+                smooth = hs.solve("x'' = -x - x^3", v=speeds, **PARTICLE | keys)
+                assert_allclose(next(iter(chart.values())), next(iter(smooth.values())), atol=1e-8)
+
+    def test_one_integration_finds_the_points_that_pass_it(self):
+        job = {"let": {"V(s)": "-cos(s) + 5*(s > 1)"}, **PARTICLE}
+        true = hs.solve("x'' = -sin(x)", v=[0.5, 0.95], **PARTICLE | {"output": {"F": "x(end)"}})
+        job["output"] = {"F": "x(end)"}
+        self.fail_last("x'' = -V'(x)", true["F"], v=[0.5, 0.95, 0.96], **job)
+
     def test_a_truncated_pulse_keeps_the_methods_for_hills_equation(self):
         job = {"start": {"z": 1, "z'": 0}, "t": 12, "output": "z(12)"}
         job |= {"a": np.linspace(1, 2, 30), "q": np.linspace(0, 1, 30)}
