@@ -57,4 +57,8 @@ struct ball shooting_get_cycle(const struct shooting *s, size_t index);
 /* Whether a state is `reported` (steady_search), and its rate vanishes. */
 bool shooting_is_resting(const struct shooting *s, size_t index, size_t state);
 
+/* Whether the outputs of SEARCH_SHOOTING for an equilibrium show that an event's condition holds.
+ */
+bool shooting_is_within_event(const struct shooting *s, const struct ball *output);
+
 #endif

@@ -236,6 +236,24 @@ class Latches(unittest.TestCase):
             job = {"start": {"h": 0, "u": 0}, "events": {"open": event(when, u=1)}, "q": q}
             check([0.5, 0.6, 2], equations, "h(0)", **job)
 
+    def test_points_with_a_latch_share_their_rest(self) -> None:
+        job = {"start": {"x": 0, "x'": 0}, "k": 1, "steady": "before", "output": "x(end)"}
+        job |= {"events": {"trip": event("x > 1.5", k=2)}, "t": 5}
+        one, many = (
+            solve_and_count(self.SPRING, a=a, **job)[1]["taylor"].finished
+            for a in ([0.1], np.linspace(0.1, 1, 9))
+        )
+        self.assertLess(many, 2 * one)
+
+    def test_a_needed_latch_does_not_double_the_search(self) -> None:
+        job = {"start": {"x": 0, "x'": 0}, "k": 1, "steady": "before", "t": 1, "output": "x(0)"}
+        job["events"] = {"trip": event("x > 1.5", k=2)}
+        idle, needed = (
+            solve_and_count("x'' = b + (t > 0) - k*x - 0.3*x'", b=[b], **job)[1]["taylor"].finished
+            for b in (0.5, 2)
+        )
+        self.assertLess(needed, 1.3 * idle)
+
     def test_a_counter_of_pumps(self) -> None:
         job = {"start": {"h": 0, "n": 0}, "events": {"more": event("h > n + 1", n="n + 1")}}
         check(10 / 3, ["h' = 10 + (t > 0) - n*h", "n' = 0"], "h(0)", **job)
