@@ -838,6 +838,20 @@ void start_rule_apply(struct model *m, unsigned clauses)
         decide_events(m, clauses);
 }
 
+uint64_t start_rule_find_waiting(struct model *m)
+{
+    uint64_t waiting = 0;
+    if (m->event_count > ROUNDED_PARTS_MAX)
+        return waiting;
+    start_rule_apply(m, START_ALL_CLAUSES & ~START_ROUNDING);
+    for (size_t k = 0; k < m->event_count; k++) {
+        const node_id occurs = m->event[k].start.occurs;
+        if (occurs != NODE_NONE && node_is(&m->graph, occurs, 0))
+            waiting |= UINT64_C(1) << k;
+    }
+    return waiting;
+}
+
 void start_rule_restrict(struct model *m, node_id is_start)
 {
     struct expr_graph *g = &m->graph;

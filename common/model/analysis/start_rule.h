@@ -23,6 +23,10 @@ enum start_clause {
  * times, its initial conditions and all its events. */
 void start_rule_apply(struct model *m, unsigned clauses);
 
+/* Returns the set of the events that cannot occur at the start without START_ROUNDING, with bit k
+ * for event k. It is empty for a large network. start_rule_apply must follow. */
+uint64_t start_rule_find_waiting(struct model *m);
+
 /* Restricts the rule to the points at which a truth value is 1. At the others, the model continues
  * an earlier solution: a reset waits, and a stop ends it. A waiting reset never fails a point,
  * because its condition may become false in a continuation. */

@@ -11,11 +11,20 @@ static bool is_reset_by_another(const struct model *m, size_t state, const struc
     return false;
 }
 
-bool cascade_may_change(const struct model *m, node_id condition, const struct model_event *own)
+/* An event within a rounding error of its threshold crosses it, as it would from the exact one. */
+static bool may_start_inside(const struct variational *v, const struct model_event *e)
 {
+    const size_t k = (size_t)(e - v->model->event);
+    return e->start.occurs != NODE_NONE && !node_is(&v->model->graph, e->start.occurs, 0) &&
+           (k >= UINT64_WIDTH || ((v->waiting_events >> k) & 1) == 0);
+}
+
+bool cascade_may_change(const struct variational *v, node_id condition,
+                        const struct model_event *own)
+{
+    const struct model *m = v->model;
     const struct expr_graph *g = &m->graph;
-    if (own != NULL && own->start.occurs != NODE_NONE && !node_is(g, own->start.occurs, 0) &&
-        !discrete_is_node(m, condition))
+    if (own != NULL && may_start_inside(v, own) && !discrete_is_node(m, condition))
         return true;
     return ANY_REACHABLE(n, g, &condition, 1,
                          g->node[n].op == NODE_STATE &&
@@ -59,7 +68,7 @@ node_id cascade_find_surface(struct variational *v, node_id condition,
                              const struct model_event *own)
 {
     struct expr_graph *g = &v->model->graph;
-    if (!cascade_may_change(v->model, condition, own))
+    if (!cascade_may_change(v, condition, own))
         return condition;
     if (discrete_is_node(v->model, condition))
         return find_time_since_reset(v);

@@ -12,7 +12,8 @@
 
 /* Whether an event other than `own` resets a state of the condition, or `own` may occur at the
  * initial time, at which the clock starts. `own` may be NULL. */
-bool cascade_may_change(const struct model *m, node_id condition, const struct model_event *own);
+bool cascade_may_change(const struct variational *v, node_id condition,
+                        const struct model_event *own);
 
 /* Returns the clock, and adds it if necessary. */
 node_id cascade_add_clock(struct variational *v);

@@ -16,7 +16,7 @@ static void keep_nearer(struct variational *v, struct threshold *nearest, node_i
 {
     struct model *m = v->model;
     struct expr_graph *g = &m->graph;
-    if (discrete_is_node(m, margin) && !cascade_may_change(m, margin, own))
+    if (discrete_is_node(m, margin) && !cascade_may_change(v, margin, own))
         return;
     const node_id surface = cascade_find_surface(v, margin, own);
     struct threshold t = {.shift = sensitivity_shift(v, margin, own)};

@@ -265,6 +265,29 @@ class Switches(Case):
         self.check(500, *job, events=events, let={"k": 0})
 
 
+class Derivatives(Case):
+    def test_the_allowance_for_rounding_costs_no_steps(self) -> None:
+        for start, events in [
+            (0, {"halve": event("x > w", x="x/2")}),
+            (0.1, {"tally": event("sin(9*x) > w/2", n="n + x")}),
+        ]:
+            job = system(["x' = 1", "n' = 0"], {"x": start, "n": 0}, 10, "diff(x(end) + n(end), w)")
+            waits = {name: keys | {"at_start": "wait"} for name, keys in events.items()}
+            (chart, own), (waiting, least) = (
+                work.solve_and_count(job, events=each, w=[0.73, 1.13]) for each in (events, waits)
+            )
+            assert_array_equal(chart["F"], waiting["F"])
+            self.assertEqual(own["taylor"].steps, least["taylor"].steps)
+
+    def test_the_time_of_an_event_at_the_start_does_not_move(self) -> None:
+        keys = {"events": {"e": event("x > w", x=0)}, "grid": {"w": [0.4, 0.7]}}
+        for output, true in ("x(end)", [-2, -1]), ("first(e)", [0, 1]), ("last(e)", [2, 1]):
+            for method in "taylor", "runge-kutta":
+                with self.subTest(output, method=method):
+                    job = system("x' = 1", {"x": 0.5}, 0.85, f"diff({output}, w)", **keys)
+                    assert_covers(hs.solve(job, solver=method), true, 1e-6, slack=1e-12)
+
+
 class Latches(Case):
     def test_a_lockdown_does_not_wait_for_the_second_wave(self) -> None:
         def rates(_: float, y: Any) -> Any:
@@ -288,6 +311,21 @@ class Latches(Case):
         for method in METHODS:
             with self.subTest(method):
                 self.check_failure(job | {"solver": method}, [False, True], [0, 1], [0, 0])
+
+    def test_a_latch_that_waits_needs_one_integration(self) -> None:
+        job = system(["x'' = -x", "f' = 0"], {"x": "a", "x'": 0, "f": 0}, 7, "mean(f)")
+        job["events"], starts = {"alarm": event("x > 1", f=1)}, np.array([0.5, 1.1, 1.5, 2])
+        true = (starts > 1) * (7 - 2 * pi + np.arccos(np.minimum(1 / starts, 1))) / 7
+        for keys in {}, {"error_control": "local"}, {"t": "3.5*s", "s": [2]}:
+            with self.subTest(keys):
+                chart, counts = work.solve_and_count(job, a=starts, **keys)
+                self.assertEqual(work.list_finishers(counts), {"taylor": starts.size})
+                assert_allclose(chart["F"].ravel(), true, atol=1e-6)
+
+    def test_only_some_alarms_occur_within_the_span(self) -> None:
+        job = system(["x'' = -x", "f' = 0"], {"x": "a", "x'": 0, "f": 0}, 5.5, "f(end)")
+        job |= {"events": {"alarm": event("x > 1", f=1)}, "grid": {"a": [0.5, 1.1, 2]}}
+        self.check_failure(job, [False, True, False], [0, 1, 1], [0, 0, 1])
 
     def test_with_noise(self) -> None:
         job = system(["x' = k + y", "y' = 1e-3*xi", "f' = 0"], {"x": 2, "y": 0, "f": 0}, 9, "f")
