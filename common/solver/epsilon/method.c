@@ -2,7 +2,7 @@
 #include "common/solver/epsilon/method.h"
 
 #include "common/model/rewrite/epsilon_terms.h"
-#include "common/solver/epsilon/variants.h"
+#include "common/solver/method/variants.h"
 #include <limits.h>
 #include <math.h>
 

@@ -159,6 +159,16 @@ static int solve_course(struct map_plan *p, const struct cell *c, const struct p
     return course_solve(&p->course, point, progress);
 }
 
+/* The trial points may have passed over the knots of smoothed tables, at which the mesh must end.
+ */
+static double count_knots(const struct model *m)
+{
+    double knots = 0;
+    for (size_t i = 0; i < m->table_count; i++)
+        knots += (double)m->table[i].pieces;
+    return knots;
+}
+
 /* The judgement of other cells may have replaced the course and the mesh of this one. */
 static int divide_mesh(struct map_plan *p, const struct cell *c, const struct progress *progress)
 {
@@ -169,8 +179,8 @@ static int divide_mesh(struct map_plan *p, const struct cell *c, const struct pr
     p->meshed = (struct cell){};
     if (solve_course(p, c, progress) != 0)
         return -1;
-    step_mesh_divide(&p->mesh, find_rectangle(c),
-                     (size_t)find_lesser(affordable, 32 * (p->integration.steps + 1)));
+    const double most = 32 * (p->integration.steps + 1) + count_knots(p->plane.problem->model);
+    step_mesh_divide(&p->mesh, find_rectangle(c), (size_t)find_lesser(affordable, most));
     p->meshed = *c;
     return 0;
 }

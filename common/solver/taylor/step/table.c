@@ -4,6 +4,7 @@
 
 #include "common/model/analysis/piecewise_affine.h"
 #include "common/solver/taylor/program/table_argument.h"
+#include "common/solver/taylor/smoothing/smoothing.h"
 #include <math.h>
 
 /* A table without values outside may be exceeded by this fraction of its range, for rounding. */
@@ -61,6 +62,16 @@ static size_t read_piece(const struct model_table *t, ptrdiff_t piece, double *c
     return inner;
 }
 
+/* The second integral is of use only if the factor of the table is smooth. */
+static void describe_ripple(const struct system_work *w, size_t node, size_t inner,
+                            struct table_piece *p)
+{
+    const struct ripple *r = smoothing_find_ripples(w->system->ripples, find_node(w, node)->index);
+    p->length = find_table(w, node)->breakpoint[inner + 1] - p->origin;
+    p->ripple[0] = r != NULL ? r[inner].once : INFINITY;
+    p->ripple[1] = r != NULL && w->program.monitor_count == 0 ? r[inner].twice : INFINITY;
+}
+
 void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t index,
                            struct table_piece *p)
 {
@@ -77,6 +88,8 @@ void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t i
     }
     p->origin = t->breakpoint[inner];
     p->error = t->error != NULL && order == 0 ? t->error[inner] : 0;
+    if (w->system->ripples != NULL)
+        describe_ripple(w, node, inner, p);
     p->boundary[0] = index >= 0 ? find_boundary(t, (size_t)index) : NAN;
     p->boundary[1] = index < (ptrdiff_t)t->pieces ? find_boundary(t, (size_t)(index + 1)) : NAN;
 }

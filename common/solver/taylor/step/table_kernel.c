@@ -53,6 +53,11 @@ static inline void load_piece(struct system_work *w, size_t node, const struct t
     store_lanes(rows->piece, at, lanes, all(p->index));
     store_lanes(rows->origin, at, lanes, all(p->origin));
     store_lanes(rows->error, at, lanes, all(p->error));
+    if (w->system->ripples == NULL)
+        return;
+    store_lanes(rows->length, at, lanes, all(p->length));
+    store_lanes(rows->ripple[0], at, lanes, all(p->ripple[0]));
+    store_lanes(rows->ripple[1], at, lanes, all(p->ripple[1]));
 }
 
 static void enter_piece(struct system_work *w, size_t node, const struct table_piece *p, size_t k)
@@ -116,6 +121,71 @@ static uint32_t find_stops(struct system_work *w, uint32_t lanes, double *error)
     return skipping;
 }
 
+/* ---- smoothed tables ---- */
+
+/* Returns the constant error that has the same lasting effect as that of the table. An error that
+ * oscillates much faster than the solution acts only through its integral, the ripple: by partial
+ * integration, a few times per step. Integrating by parts again leaves the second integral, times
+ * the square of the radians in a step, and the ripple at both ends of the integration. Those two
+ * are in begin_ripples and end_ripples.
+ *
+ * An implicit step is long beside the decay time of the solution, which may then follow the error
+ * itself. */
+static vector find_lasting_error(const struct system_work *w, const struct table_lanes *rows,
+                                 size_t at, vector slope)
+{
+    const vector error = load(rows->error, at);
+    const vector inverse =
+        1 / smaller(absolute(slope * load(w->program.unit, at)), load(rows->length, at));
+    const vector once = smaller(4 * load(rows->ripple[0], at) * inverse, error);
+    const vector twice = smaller(32 * load(rows->ripple[1], at) * inverse * inverse, once);
+    return choose(lane_mask(w->implicit, at), error, twice);
+}
+
+/* The first table node sets the gain, and the others may raise it. */
+static void note_ripple_gain(struct system_work *w, size_t node, size_t at, vector slope,
+                             vector noise)
+{
+    const vector gain = load(w->table[node].ripple[0], at) / (absolute(slope) * noise);
+    store(w->ripple_gain, at,
+          larger(keep(gain < INFINITY, gain), node > 0 ? load(w->ripple_gain, at) : all(0)));
+}
+
+/* A state follows the ripple of a table, times the derivative of its rate by that table. At a start
+ * or a switch, that ripple becomes a lasting error. A new piece begins without one, but gets the
+ * error of a step in advance, so that the states that depend on this one have errors too. */
+static void begin_ripples(struct system_work *w)
+{
+    const uint32_t switched = w->live & (w->fresh | (w->jumped & ~w->stops));
+    const uint32_t entered = w->live & w->stops & ~w->fresh;
+    FOR_VECTORS (at, switched | entered) {
+        const vector step = UNIT_ROUNDOFF * absolute(load(w->program.unit, at));
+        const vector gain = choose(lane_mask(switched, at), load(w->ripple_gain, at),
+                                   keep(lane_mask(entered, at), step));
+        for (size_t i = 0; i < w->state_count; i++) {
+            const size_t place = i * row_length(w) + at;
+            store(w->local, place,
+                  load(w->local, place) + gain * finite_magnitude(w->program.rhs[i].noise, at));
+        }
+    }
+}
+
+/* The ripple within a step is not propagated, unless a switch ends that step. The factor allows for
+ * a derivative that peaks within the step. */
+static void end_ripples(struct system_work *w, uint32_t accepted)
+{
+    FOR_VECTORS (at, accepted)
+        for (size_t i = 0; i < w->state_count; i++) {
+            const size_t place = i * row_length(w) + at;
+            const vector start = load(w->start_noise, place) * load(w->start_ripple_gain, at);
+            const vector end =
+                finite_magnitude(w->program.rhs[i].noise, at) * load(w->ripple_gain, at);
+            const vector ripple = keep(lane_mask(accepted, at), larger(start, end));
+            store(w->step_error, place, load(w->step_error, place) + 4 * ripple);
+            store(w->local, place, load(w->local, place) + keep(lane_mask(w->crosses, at), ripple));
+        }
+}
+
 /* ---- series ---- */
 
 /* Shifts the polynomial of each piece to the lane's time, by Horner's rule. */
@@ -140,9 +210,13 @@ SPECIALISED void expand_vector(struct system_work *w, size_t node, size_t at, in
     }
     const vector x_error = a.slope_error * absolute(time) + a.offset_error +
                            UNIT_ROUNDOFF * (2 * absolute(a.slope * time) + absolute(a.offset));
-    const vector error = load(rows->error, at);
+    const bool is_smoothed = w->system->ripples != NULL;
+    const vector error =
+        is_smoothed ? find_lasting_error(w, rows, at, a.slope) : load(rows->error, at);
     const vector noise = 2 * size + (error + absolute(c[1]) * x_error) * (1 / UNIT_ROUNDOFF);
     store(input->noise, at, noise);
+    if (is_smoothed)
+        note_ripple_gain(w, node, at, a.slope, noise);
 }
 
 /* Linear and cubic pieces stay in registers. */
@@ -161,5 +235,8 @@ static void expand_tables(struct system_work *w)
     }
 }
 
-ISA_DEFINE(table_kernel) = {
-    .enter = enter_piece, .find_stops = find_stops, .expand = expand_tables};
+ISA_DEFINE(table_kernel) = {.enter = enter_piece,
+                            .find_stops = find_stops,
+                            .expand = expand_tables,
+                            .begin_ripples = begin_ripples,
+                            .end_ripples = end_ripples};

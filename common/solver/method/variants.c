@@ -1,5 +1,5 @@
 /* See variants.h. */
-#include "common/solver/epsilon/variants.h"
+#include "common/solver/method/variants.h"
 
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
@@ -40,6 +40,11 @@ int variants_set_up(const struct model_problem *problem, const struct method *in
         }
     *shared = s;
     return 0;
+}
+
+void *variants_find_shared(const void *shared, enum variant variant)
+{
+    return ((const struct shared *)shared)->shared[variant];
 }
 
 /* Assumes that a tenth of the points is solved again. */

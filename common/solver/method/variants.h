@@ -1,5 +1,5 @@
-#ifndef COMMON_SOLVER_EPSILON_VARIANTS_H
-#define COMMON_SOLVER_EPSILON_VARIANTS_H
+#ifndef COMMON_SOLVER_METHOD_VARIANTS_H
+#define COMMON_SOLVER_METHOD_VARIANTS_H
 
 #include "common/solver/method/method.h"
 
@@ -12,6 +12,9 @@ enum variant { VARIANT_SMOOTHED, VARIANT_ORIGINAL, VARIANTS };
 [[nodiscard]] int variants_set_up(const struct model_problem *problem,
                                   const struct method *integrator, struct model *smoothed,
                                   void **shared, struct err *err);
+
+/* Returns the integrator's shared data for one variant, borrowed. */
+void *variants_find_shared(const void *shared, enum variant variant);
 
 /* These are members of such a method. */
 void variants_destroy(void *shared);
