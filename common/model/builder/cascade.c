@@ -16,7 +16,7 @@ static bool may_start_inside(const struct variational *v, const struct model_eve
 {
     const size_t k = (size_t)(e - v->model->event);
     return e->start.occurs != NODE_NONE && !node_is(&v->model->graph, e->start.occurs, 0) &&
-           (k >= UINT64_WIDTH || ((v->waiting_events >> k) & 1) == 0);
+           (k >= 8 * sizeof v->waiting_events || ((v->waiting_events >> k) & 1) == 0);
 }
 
 bool cascade_may_change(const struct variational *v, node_id condition,

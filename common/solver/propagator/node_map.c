@@ -194,7 +194,7 @@ static bool record_entries(struct node_map *m, double *error, double accuracy, s
     const size_t count = merge_entries(m, error, source);
     for (size_t e = s->entry_count; e-- > 0;)
         allowance[abs(source[e]) - 1] = error[e] * DROPPED_SHARE;
-    if (!record_append(out, (struct record){RECORD_MAP, .count = count},
+    if (!record_append(out, &(struct record){RECORD_MAP, .count = count},
                        n * (2 * n + 1) * sizeof(double) + n * (n + 1) * sizeof *source, m->grid,
                        &(struct node_functions){count, m->entry, no_error, allowance, accuracy}))
         return false;

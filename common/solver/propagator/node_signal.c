@@ -132,11 +132,11 @@ static void bound_samples(const struct node_signal *s, const struct map_bounds *
         error[f] += left[f] + right[f] + rounding * size[f];
 }
 
-static bool append_functions(struct node_signal *s, struct record head, const double *value,
+static bool append_functions(struct node_signal *s, struct record *head, const double *value,
                              double accuracy, struct buf *out)
 {
-    head.signal = s->index;
-    const struct node_functions f = {head.count * count_features(s), value, s->error, s->allowance,
+    head->signal = s->index;
+    const struct node_functions f = {head->count * count_features(s), value, s->error, s->allowance,
                                      accuracy};
     return record_append(out, head, 0, s->grid, &f);
 }
@@ -161,8 +161,8 @@ static bool record_values(struct node_signal *s, const double *error, struct buf
         s->error[k] = error[k % count_features(s)] + s->truncation[k % count_features(s)];
         s->allowance[k] = s->error[k] * DROPPED_SHARE;
     }
-    const struct record head = {RECORD_VALUES, .first = s->first, .count = s->samples.count};
-    return append_functions(s, head, s->value, s->accuracy, out);
+    struct record head = {RECORD_VALUES, .first = s->first, .count = s->samples.count};
+    return append_functions(s, &head, s->value, s->accuracy, out);
 }
 
 /* The weights are those of Fejér's first rule. The error of a time at which the signal jumps, or at
@@ -230,13 +230,13 @@ static bool record_arc(struct node_signal *s, const double *error, struct buf *o
     for (size_t k = 0; k < count * features; k++)
         size[k] = measure_result(s, k / features, k % features);
     size_t terms = shorten_in_time(s, size, error, OUTLINE_ACCURACY);
-    if (!append_functions(s, (struct record){RECORD_OUTLINE, .count = terms}, s->result, 0, out))
+    if (!append_functions(s, &(struct record){RECORD_OUTLINE, .count = terms}, s->result, 0, out))
         return false;
     terms = shorten_in_time(s, size, error, s->accuracy);
     combine_times(
         s, s->value, s->series->to_powers[0], s->result,
         (struct product_shape){terms, terms, .a_row_stride = SIGNAL_SAMPLES_MAX, .a_stride = 1});
-    return append_functions(s, (struct record){RECORD_ARC, .count = terms}, s->value, 0, out);
+    return append_functions(s, &(struct record){RECORD_ARC, .count = terms}, s->value, 0, out);
 }
 
 bool node_signal_record_step(struct node_signal *s, const struct course_step *step,
@@ -262,7 +262,7 @@ bool node_signal_end_piece(struct node_signal *s, struct buf *out)
     for (size_t f = 0; f < count_features(s); f++)
         s->error[f] = s->mean_error[f], s->allowance[f] = s->mean_error[f] * DROPPED_SHARE;
     const bool is_finite =
-        append_functions(s, (struct record){RECORD_MEAN, .count = 1}, s->mean, s->accuracy, out);
+        append_functions(s, &(struct record){RECORD_MEAN, .count = 1}, s->mean, s->accuracy, out);
     node_signal_forget_mean(s);
     return is_finite;
 }

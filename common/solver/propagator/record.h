@@ -43,7 +43,7 @@ static inline const int32_t *record_get_sources(const struct record *r, size_t n
 }
 
 /* Appends a record with room for `bytes` in its numbers. Returns false as expansion_append does. */
-[[nodiscard]] bool record_append(struct buf *out, struct record head, size_t bytes,
+[[nodiscard]] bool record_append(struct buf *out, const struct record *head, size_t bytes,
                                  struct node_grid *g, const struct node_functions *f);
 
 #endif
