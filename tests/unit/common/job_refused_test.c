@@ -69,6 +69,8 @@ static const struct wrong wrongs[] = {
     {"1e-9", "1e-9, \"period\": ~[2]", "period", "\"period\"", "\"period\": "},
 
     /* tables */
+    {DRIVE, TABULATED("{\"x\": [0, 1, ~1, 12], \"values\": [0, 0, 5, 5]}"), "data.W.x[2]",
+     "must increase", "\"breaks\": [1]"},
     {DRIVE, TABULATED("{" ROWS ", \"interpolation\": ~\"cubic\"}"), "data.W.interpolation",
      "\"cubic\"", "choose one of"},
     {DRIVE, TABULATED("{" ROWS ", \"interpolation\": ~\"csplin\"}"), "data.W.interpolation",
