@@ -4,6 +4,7 @@
 #include "common/model/hill_form/oscillator.h"
 #include "common/model/analysis/period.h"
 #include "common/model/analysis/structure.h"
+#include <math.h>
 
 static node_id larger_size(struct expr_graph *g, node_id size, node_id x)
 {
@@ -33,13 +34,26 @@ static void add_jacobian_rates(struct model *m, size_t position, node_id *rate)
     }
 }
 
+/* Returns the angle that grows by 2 pi in each cycle of an operation, or NODE_NONE. */
+static node_id find_angle(struct expr_graph *g, struct expr_node x)
+{
+    if (x.op == NODE_SIN || x.op == NODE_COS)
+        return x.a;
+    if (x.op != NODE_MOD && x.op != NODE_FLOOR && x.op != NODE_CEIL && x.op != NODE_ROUND)
+        return NODE_NONE;
+    const node_id cycles = x.op == NODE_MOD ? node_div(g, x.a, x.b) : x.a;
+    return node_mul(g, node_constant(g, 2 * M_PI), cycles);
+}
+
 static void add_drive_rates(struct model *m, const node_id *rhs, node_id *rate)
 {
     struct expr_graph *g = &m->graph;
     FOR_REACHABLE (n, g, rhs, m->state_count) {
-        const struct expr_node x = g->node[n];
-        if ((x.op == NODE_SIN || x.op == NODE_COS) && (x.uses & USES_TIME) != 0)
-            *rate = larger_size(g, *rate, node_derivative(g, x.a, node_variable(g, NODE_TIME, 0)));
+        const node_id angle =
+            (g->node[n].uses & USES_TIME) != 0 ? find_angle(g, g->node[n]) : NODE_NONE;
+        if (angle != NODE_NONE)
+            *rate =
+                larger_size(g, *rate, node_derivative(g, angle, node_variable(g, NODE_TIME, 0)));
     }
 }
 

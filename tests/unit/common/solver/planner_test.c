@@ -23,6 +23,8 @@ static const struct choice {
     {MATHIEU, "{`F`: `z(10)`, `g`: `mu`}", 300, 0, "floquet", NULL},
     {MATHIEU, "{`F`: `z(10)*mu`}", 300, 0, "floquet", "Floquet quantity"},
     {MATHIEU, "{`F`: `z(1e4)`}", 300, 0, "monodromy", "many periods"},
+    {"`equations`: `z'' + (a + q*(mod(t, 1) < 0.5))*z = 0`, `start`: {`z`: 1, `z'`: 0}", "{`F`: `z(5e4)`}", 20, 1,
+     "monodromy", "many periods"},
     {MATHIEU, "{`m`: `max(abs(z))`}", 20, 0, "polynomial propagator", NULL},
     {MATHIEU, "{`m`: `mean(z^2)`}", 300, 0, "interpolation with a bound", "step-by-step"},
     {MATHIEU ", `solver`: `point`", "{`m`: `mean(z^2)`}", 300, 0, "Taylor", "step-by-step"},
