@@ -5,7 +5,7 @@
 
 /* Fits the characteristic polynomial (characteristic.h) of an interpolated matrix. Its coefficients
  * are products of the entries, so they need more terms than these. A bound gives that number
- * (../README.md), and the further nodes need no integration. */
+ * (../majorant/README.md), and the further nodes need no integration. */
 
 /* Writes `out`, for which fit_fini must follow. Returns false if CHEBYSHEV_MAX terms were too few;
  * the errors then still hold, but those of a smaller rectangle would be smaller. */

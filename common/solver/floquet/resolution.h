@@ -4,8 +4,9 @@
 #include "common/solver/floquet/fit.h"
 #include "common/solver/majorant/majorant.h"
 
-/* The number of terms that provably resolves the monodromy matrix in a cell (../README.md).
- * The bound is that of the columns, with the period as the unit of time. One thread's workspace. */
+/* The number of terms that provably resolves the monodromy matrix in a cell
+ * (../majorant/README.md). The bound is that of the columns, with the period as the unit of time.
+ * One thread's workspace. */
 
 struct resolution {
     const struct chart_plan *plan;

@@ -4,7 +4,7 @@
 #include "common/solver/method/method.h"
 
 /* Bounds the error of interpolating a linear system over a rectangle of two parameters, before any
- * node is solved. ../README.md derives the bound. A *field* is one value of an observable. One
+ * node is solved. README.md derives the bound. A *field* is one value of an observable. One
  * thread's workspace. */
 
 /* The logarithms of the parameters rho of the Bernstein ellipses that are tried, ascending. */
