@@ -52,8 +52,8 @@ ROUGH_NETWORK = dict(
 
 # Interpolated with a bound. They have several cells.
 LINEAR = {"equations": ["y'' + (1 + 0.3*cos(1.7*t))*y = 0", "z'' + a*(1 + q*y)*z = 0"], "start": {"y": 1, "y'": 0, "z": 1, "z'": 0},
-          "t": 8, "grid": {"q": {"from": 0, "to": 0.6, "count": 200}, "a": {"from": -2, "to": 7, "count": 300}}, "tiles": [5, 3],
-          "output": {"F": "z(8) + y(8)", "G": "log(mean(z^2))"}}
+          "t": 3, "grid": {"q": {"from": 0, "to": 0.6, "count": 200}, "a": {"from": -2, "to": 7, "count": 300}}, "tiles": [5, 3],
+          "output": {"F": "z(3) + y(3)", "G": "log(mean(z^2))"}}
 FLOQUET = {"equations": ["x'' + x'/20 + (a + q*cos(t))*x = (y - x)/3", "y'' + 2*y = (x - y)/3"], "output": {"F": "mu"},
            "grid": LINEAR["grid"], "tiles": [5, 3]}
 MAPS = {"equations": "x'' + d*x' + w^2*x = sin(t + t^2/60)", "start": {"x": 0, "x'": 0}, "t": 60, "tiles": [5, 3],

@@ -79,7 +79,7 @@ class Layers(unittest.TestCase):
 
     def test_table_refuses_upward_dependencies(self):
         for user, header in (("solver/plan", "hill/hill"), ("solver/search", "job/job"), ("solver/steady", "model/builder/x"),
-                             ("solver", "model/hill_form/x"), ("model", "model/analysis/x"), ("hill", "executor/executor"),
+                             ("solver", "results/arrays"), ("model", "model/analysis/x"), ("hill", "executor/executor"),
                              ("hill/outputs", "results/arrays"), ("hill/drive", "solver/plan/x"), ("executor", "sweep/sweep")):
             self.assertRegex(*include(f"{user}/x.c", f"{header}.h", check_folders), "does not allow")
         self.assertRegex(*call("base/x.c", "job/x.c", check_folders), "refers to f, which .* does not allow for base")

@@ -160,6 +160,14 @@ class Scripts(unittest.TestCase):
             i = abs(chart.axes["w"] - 0.38 * multiple).argmin()
             self.assertEqual(chart["periods"][i, 10], multiple)
 
+    def test_lyapunov_spectrum(self):
+        """Uncoupled oscillators are both chaotic. Strongly coupled ones keep one positive exponent
+        and one zero."""
+        s = self.run_script("lyapunov_spectrum")
+        signs = np.sign(s.exponents) * (abs(s.exponents) > 2 * s.errors)
+        self.assertEqual(signs[:, 0].tolist(), [1, 1, 0, 0])
+        self.assertEqual(signs[:, -1].tolist(), [1, 0, -1, -1])
+
     def test_inverted_pendulum(self):
         """The stable region lies between Mathieu's characteristic curves a0 and b1."""
         s = self.run_script("inverted_pendulum")

@@ -97,13 +97,14 @@ static void a_large_grid_is_sampled(void **state)
 }
 
 /* The last of nine tiles is far too expensive to be solved whole, but counts for a ninth of the
- * grid. Weighted by solved points, its cost would be hidden by the eight cheap tiles. Hill's
- * equation keeps the probe from timing scattered points instead. */
+ * grid. Weighted by solved points, its cost would be hidden by the eight cheap tiles. A Floquet
+ * chart keeps the probe from timing scattered points instead. Its coefficient is not of the form
+ * a + q w(t), so the last tile is integrated, and its work shows in the clock's readings. */
 static void an_expensive_region_counts_by_its_area(void **state)
 {
     (void)state;
 #define HILL(k, rows)                                                                              \
-    "{\"equations\": \"z'' = -k^2*(1 + x*cos(t))*z\", \"start\": {\"z\": 1, \"z'\": 0}, "          \
+    "{\"equations\": \"z'' = -k^2*exp(x*cos(t))*z\", \"start\": {\"z\": 1, \"z'\": 0}, "           \
     "\"t\": 20, \"period\": \"2*pi\", \"tiles\": [" #rows ", 1], \"grid\": {\"k\": " k ", "        \
     "\"x\": {\"from\": 0.1, \"to\": 0.5, \"count\": 8192}}, \"output\": \"nu\"}"
     static const char uneven[] = HILL("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 600]", 9);
