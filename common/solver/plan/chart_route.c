@@ -9,7 +9,7 @@
 constexpr double MAP_SHARE_MIN = 0.02;
 constexpr double MAP_SETUP_POINTS = 1000;
 /* The estimates of interpolation are the more cautious ones, by about this factor. */
-constexpr double MAP_HANDICAP = 2.5;
+constexpr double MAP_HANDICAP = 3.5;
 
 struct chart_choice {
     struct map_choice maps; /* its share is 1 unless they are chosen */
