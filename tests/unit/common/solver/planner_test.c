@@ -7,6 +7,7 @@
 #define MATHIEU "`equations`: `z'' + (a + q*cos(2*t))*z = 0`, " START
 #define FORCED                                                                                     \
     "`equations`: `z'' + (a + q*cos(2*t))*z = cos(t)`, `start`: {`z`: 0, `z'`: 0}, `t`: 10"
+#define RAMP  "`equations`: `z'' + a^2*(2 + q*erf(t))*z = 0`, " START
 #define VALUE "{`F`: `z(10)`}"
 
 static const struct choice {
@@ -19,6 +20,8 @@ static const struct choice {
     {MATHIEU, VALUE, 300, 0, "polynomial propagator", NULL},
     {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL},
     {MATHIEU, VALUE, 5, 1e8, "phase function", NULL},
+    {RAMP, VALUE, 12, 10, "Taylor series", "repeated"},
+    {RAMP, VALUE, 12, 1000, "phase function", NULL},
     {MATHIEU ", `period`: `pi`", "[`nu`]", 300, 0, "floquet", "Floquet quantity"},
     {MATHIEU, "{`F`: `z(10)`, `g`: `mu`}", 300, 0, "floquet", NULL},
     {MATHIEU, "{`F`: `z(10)*mu`}", 300, 0, "floquet", "Floquet quantity"},
@@ -33,6 +36,10 @@ static const struct choice {
      "`start`: {`y`: 1, `y'`: 0, `z`: 1, `z'`: 0}, `t`: 5",
      "{`m`: `max(z)`}", 5, 0, "Taylor series", "step-by-step"},
     {FORCED, "{`m`: `max(z)`}", 300, 0, "composed transition maps", "forcing term"},
+    {"`equations`: [`u' = -a*v`, `v' = a*u - 8*q*exp(-(t - 4)^2)*w`, `w' = 8*q*exp(-(t - "
+     "4)^2)*v`], "
+     "`start`: {`u`: 0, `v`: 0, `w`: -1}, `t`: 8",
+     "{`F`: `w(8)`}", 300, 0, "interpolation with a bound", ""},
     {FORCED, VALUE, 300, 0, "interpolation with a bound", "forcing term"},
     {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", "is nonlinear"},
 };
