@@ -115,30 +115,36 @@ static void include_values(enum node_op op, size_t n, const double *x, const dou
 }
 
 /* For a function that is monotonic, or even and monotonic in |x|: its extremes are at the ends. */
-static double bound_by_ends(enum node_op op, double x, double e, double f)
+static void bound_by_ends(enum node_op op, size_t n, struct enclosure a, const double *f,
+                          double *restrict error)
 {
     const bool is_even = op_traits(op)->parity > 0;
     const struct value_range domain =
         is_even ? (struct value_range){0, INFINITY} : op_traits(op)->domain;
-    const double values[] = {f, f};
-    double end[2], error[] = {0, 0};
-    for (int k = 0; k < 2; k++) {
-        const double moved = step_outward(is_even ? fabs(x) : x, k == 0 ? -e : e);
-        end[k] = find_lesser(find_greater(moved, domain.low), domain.high);
+    const double rounding = node_op_row(op)->units * UNIT_ROUNDOFF;
+    double end[ENCLOSURE_BLOCK];
+    for (size_t i = 0; i < n; i++)
+        error[i] = 0;
+    for (int side = -1; side <= 1; side += 2) {
+        for (size_t i = 0; i < n; i++) {
+            const double x = is_even ? fabs(a.value[i]) : a.value[i];
+            const double moved = step_outward(x, side * a.error[i]);
+            end[i] = find_lesser(find_greater(moved, domain.low), domain.high);
+        }
+        include_values(op, n, end, end, f, error);
     }
-    include_values(op, 2, end, end, values, error);
-    return find_greater(error[0], error[1]) +
-           multiply_bounds(node_op_row(op)->units * UNIT_ROUNDOFF, fabs(f));
+    for (size_t i = 0; i < n; i++)
+        error[i] += multiply_bounds(rounding, fabs(f[i]));
 }
 
 /* Where the error is far below 1 and below the distance from 0 and from the ends of the domain, the
  * slope of a smooth function changes by less than a thousandth within it. */
-static void bound_monotonic(enum node_op op, size_t n, struct enclosure a, const double *f,
-                            double *restrict error)
+static void bound_by_slope(enum node_op op, size_t n, struct enclosure a, const double *f,
+                           double *restrict error)
 {
     const struct expr_op *row = node_op_row(op);
     const struct value_range domain = op_traits(op)->domain;
-    const double smallness = row->units > 0 ? 0x1p-20 : 0, rounding = row->units * UNIT_ROUNDOFF;
+    const double rounding = row->units * UNIT_ROUNDOFF;
     double slope[ENCLOSURE_BLOCK], unused[ENCLOSURE_BLOCK];
     row->slope(n, a.value, a.value, f, slope, unused);
     for (size_t i = 0; i < n; i++) {
@@ -146,11 +152,11 @@ static void bound_monotonic(enum node_op op, size_t n, struct enclosure a, const
         const double room =
             find_lesser(find_lesser(fabs(x), 1), find_lesser(x - domain.low, domain.high - x));
         const double bound = multiply_bounds(1.001 * fabs(slope[i]), e) + rounding * fabs(f[i]);
-        error[i] = e <= smallness * room ? bound : -1;
+        error[i] = e <= 0x1p-20 * room ? bound : -1;
     }
     for (size_t i = 0; i < n; i++)
         if (error[i] < 0)
-            error[i] = bound_by_ends(op, a.value[i], a.error[i], f[i]);
+            bound_by_ends(op, 1, (struct enclosure){&a.value[i], &a.error[i]}, &f[i], &error[i]);
 }
 
 /* The slope of a sine or cosine follows from its value; its second derivative is at most 1. */
@@ -304,8 +310,8 @@ static void propagate(enum node_op op, size_t n, struct enclosure a, struct encl
         for (size_t i = 0; i < n; i++)
             error[i] = bound_directly(op, f[i], a.value[i], a.error[i], b.value[i], b.error[i]);
         break;
-    default:
-        bound_monotonic(op, n, a, f, error);
+    default: /* a monotonic function, which has jumps if it needs no rounding */
+        (node_op_row(op)->units > 0 ? bound_by_slope : bound_by_ends)(op, n, a, f, error);
         break;
     }
     finish_errors(n, a, b, f, error);
