@@ -13,7 +13,6 @@
 #include <math.h>
 #include <string.h>
 
-#define PERIODS_PER_COLUMN   2           /* for each integration of a column */
 #define SEARCHED_PERIODS_MIN 128         /* that repay each point's search for a period */
 #define FORCED_PERIODS_MIN   1e4         /* if the job names its solver, or has reductions */
 #define SPAN_MARGIN          1.001       /* for the rounding of its middle */
@@ -342,8 +341,9 @@ static double count_periods_needed(const struct late_problem *p)
     const double setup = is_forced     ? FORCED_PERIODS_MIN
                          : is_searched ? SEARCHED_PERIODS_MIN
                                        : SETUP_STEPS / fmax(p->grid_points, LANE_POINTS) / steps;
-    const double periods = setup + fmax(PERIODS_PER_COLUMN * late_problem_count_integrations(p),
-                                        late_problem_count_power_steps(p) / steps);
+    const double periods =
+        setup + fmax(LATE_PERIODS_PER_COLUMN * late_problem_count_integrations(p),
+                     late_problem_count_power_steps(p) / steps);
     const bool is_chart = p->grid_points >= CHART_POINTS_MIN && steps == STEPS_PER_PERIOD;
     return is_chart ? fmax(periods, CHART_PERIODS_MAX) : periods;
 }

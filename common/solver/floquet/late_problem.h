@@ -15,6 +15,9 @@ enum { LATE_SLOTS_MAX = 16 };
 /* Over fewer periods, the whole span is always affordable, and its errors are no larger. */
 constexpr double LATE_FEW_PERIODS = 32;
 
+/* Integrating a column over one period takes as long as so many periods of the whole span. */
+constexpr double LATE_PERIODS_PER_COLUMN = 2;
+
 /* The point nodes. The trace is that of the system's matrix, or 0 if it varies. The initial
  * conditions follow, and then the distinct times of single values. */
 enum { LATE_FROM, LATE_LAST, LATE_PERIOD, LATE_TRACE, LATE_INITIAL };

@@ -781,16 +781,21 @@ static bool takes_all(const void *shared)
     return p->is_uniform;
 }
 
-/* The columns of a grid are interpolated, but some of them miss the tolerance. */
+/* The columns of a grid are interpolated, but some of them miss the tolerance. A small grid does
+ * not repay that setup, and integrates them all. A column costs so many periods of the whole span.
+ */
 static double find_rival_share(const void *shared)
 {
-    constexpr double INTEGRATED_SHARE = 0.4;
+    constexpr double INTERPOLATED_PERIODS = 0.4;
+    constexpr double INTERPOLATED_POINTS_MIN = 2000;
     const struct late_problem *p = shared;
+    const double column =
+        p->grid_points < INTERPOLATED_POINTS_MIN ? LATE_PERIODS_PER_COLUMN : INTERPOLATED_PERIODS;
     const struct expr_node *x = p->system.model->graph.node;
     const double periods =
         (x[p->node[LATE_LAST]].value - x[p->node[LATE_FROM]].value) / x[p->node[LATE_PERIOD]].value;
     return p->propagation.shared == NULL && periods < LATE_FEW_PERIODS
-               ? INTEGRATED_SHARE * late_problem_count_integrations(p) / periods
+               ? column * late_problem_count_integrations(p) / periods
                : 0;
 }
 

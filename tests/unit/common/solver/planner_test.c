@@ -40,6 +40,9 @@ static const struct choice {
      "4)^2)*v`], "
      "`start`: {`u`: 0, `v`: 0, `w`: -1}, `t`: 8",
      "{`F`: `w(8)`}", 300, 0, "interpolation with a bound", ""},
+    {"`equations`: `z'' + 0.02*z' + (2*a - 6*q*cos(2*t))*z = sin(2*t)`, "
+     "`start`: {`z`: 1, `z'`: 0}, `t`: 39",
+     "{`F`: `z(39)`}", 30, 0, "composed transition maps", "forcing term"},
     {FORCED, VALUE, 300, 0, "interpolation with a bound", "forcing term"},
     {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", "is nonlinear"},
 };
