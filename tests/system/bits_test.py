@@ -32,6 +32,7 @@ JOBS = {
     "long": driven(t__to=45, tolerance=1e-12, output={"F": "1 + z(t[200])"}, **GRID),
     "series": driven_by(sample(np.cos, 12, 301), tiles=[3, 2], output={"z": "z", "E": "z^2 + z'^2"},
                         grid={"q": {"from": 0, "to": 4, "count": 15}, "a": {"from": -2, "to": 7, "count": 22}}),
+    "fine": driven(tiles=[7, 5], output={"F": "1 + z(t[157])", "G": "z'(3)"}, grid__q__count=330, grid__a__count=490),
     "groups": {"equations": "z'' + 0.05*z' + (a + q*cos(2*t))*z = 0", "start": {"z": 1, "z'": 0}, "t": 12,
                "output": {"rate": "mu", "top": "max(abs(z))"}, "tiles": [3, 2],
                "grid": {"q": {"from": 0, "to": 4, "count": 15}, "a": {"from": -2, "to": 7, "count": 22}}},
@@ -63,7 +64,7 @@ MAPS = {"equations": "x'' + d*x' + w^2*x = sin(t + t^2/60)", "start": {"x": 0, "
 # Instruction set and threads; jobs and ways of solving.
 WAYS = (("portable", 1), ("avx2", 2), ("avx512", 1), ("avx512", 2)) if SLOW == 1 else (("portable", 2),)
 CASES = (("exact", "auto"), ("cspline", "auto"), ("long", "auto"),
-         ("fast", "auto"))
+         ("fast", "auto"), ("fine", "auto"))
 
 
 def results_of(folder):

@@ -25,13 +25,22 @@ static size_t schedule_retries(struct hill_workspace *w, const struct point_list
     return count;
 }
 
-static int solve_first_pass(struct hill_workspace *w, struct point_list *inaccurate)
+/* The strip begins at (row, column) of the grid. */
+static int solve_first_pass(struct hill_workspace *w, size_t row, size_t column,
+                            struct point_list *inaccurate)
 {
     inaccurate->count = 0;
     if (w->phase != NULL)
         return hill_solve_phase(w);
-    hill_list_all(w, inaccurate);
-    return hill_solve_level(w, LEVEL_COARSE, inaccurate);
+    if (w->interpolator == NULL) {
+        hill_list_all(w, inaccurate);
+    } else {
+        inaccurate->count =
+            hill_interpolator_solve(w->interpolator, &w->strip, row, column, inaccurate->index);
+        if (hill_add_work(w, (double)(w->strip.count - inaccurate->count) * w->point_ns) != 0)
+            return -1;
+    }
+    return inaccurate->count > 0 ? hill_solve_level(w, LEVEL_COARSE, inaccurate) : 0;
 }
 
 /* Solves and stores the loaded strip, which begins at (row, column) of the block. */
@@ -40,7 +49,8 @@ static int solve_strip(struct hill_workspace *w, const struct block *b, size_t r
     struct point_list inaccurate;
     unsigned char is_retried[STRIP];
     const size_t offset = row * (b->a1 - b->a0) + column;
-    if (solve_first_pass(w, &inaccurate) != 0 || hill_reduce(w, NULL) != 0)
+    if (solve_first_pass(w, b->q0 + row, b->a0 + column, &inaccurate) != 0 ||
+        hill_reduce(w, NULL) != 0)
         return -1;
     size_t retries = schedule_retries(w, &inaccurate, row, column, is_retried);
     hill_store(w, retries > 0 ? is_retried : NULL, &w->results->target, offset);
