@@ -373,6 +373,111 @@ def repeat_edges(nodes: int) -> Pair:
     return couple(2 * edges, repeated="once"), couple(edges)
 
 
+def make_rossler(points: int) -> Keys:
+    return {
+        "equations": ["x' = -y - z", "y' = x + 0.2*y", "z' = 0.2 + z*(x - c)"],
+        "start": {"x": 1, "y": 1, "z": 0},
+        "t": 900,
+        "c": np.linspace(2.3, 6.1, points),
+        "error_control": "local",
+    }
+
+
+def count_peaks(points: int) -> Pair:
+    job = VAN_DER_POL | {"t": 170, "m": np.linspace(0.3, 3, points)}
+    return job | {"output": "count(peak(x, 0.5))"}, job | {"output": "count(x' < 0)"}
+
+
+def find_periods(points: int) -> Pair:
+    job, section = make_rossler(points), "section(x, peak(x), 48)"
+    return job | {"output": f"repeats({section}, 1e-3)"}, job | {"output": section}
+
+
+def find_spectrum(points: int) -> Pair:
+    job = make_rossler(points) | {"error_control": "statistical"}
+    spectrum = {"index": {"k": 3}, "output": {"L[k]": "lyapunov[k](t > 100)"}}
+    return job | spectrum, job | {"output": "lyapunov(t > 100)"}
+
+
+def label_basins(wells: int) -> Pair:
+    job = {
+        "equations": "x'' + 0.3*x' + sin(x) = 0",
+        "index": {"j": wells},
+        "let": {"X[j]": f"2*pi*(j - {wells // 2})"},
+        "start": {"x": "x0", "x'": "v0"},
+        "t": 70,
+        "x0": np.linspace(-3, 3, 47),
+        "v0": np.linspace(-7, 7, 47),
+    }
+    return job | {"output": "argmin(abs(x(end) - X[j]), j)"}, job | {"output": "x(end)"}
+
+
+def sweep_subscript(rows: int) -> Pair:
+    starts = np.linspace(0.1, 3, rows)
+    job = {"equations": "x'' = (1 - x^2)*x' - x", "t": 30, "output": "x(30)"}
+    chosen = {"index": {"j": rows}, "let": {"X": starts}, "s": np.arange(rows)}
+    return job | chosen | {"start": {"x": "X[s]", "x'": 0}}, job | {"s": starts, "start": {"x": "s", "x'": 0}}
+
+
+def seed_each_point(points: int) -> Pair:
+    job = make_noisy("a*x - x^3", 128, t=9, a=np.linspace(-1, 1, points), output="variance(x(9))")
+    return job | {"noise": job["noise"] | {"seed": "point"}}, job
+
+
+def switch_relay(points: int) -> Pair:
+    job = {
+        "equations": ["x' = h - k*x", "h' = 0"],
+        "events": {"on": {"when": "x < 1", "set": {"h": 5}}, "off": {"when": "x > 2", "set": {"h": 0}}},
+        "t": 37,
+        "k": np.linspace(0.3, 1.7, points),
+        "output": "mean(x)",
+    }
+    return job | {"start": {"x": 0.5, "h": 0}}, job | {"start": {"x": 0.5, "h": 5}}
+
+
+def chart_long_response(side: int) -> Pair:
+    job = {
+        "equations": "x'' + c*x' + w^2*(1 + 0.1*cos(0.7*t))*x = sin(t + t^2/700)",
+        "start": {"x": 0, "x'": 0},
+        "t": 230,
+        "c": np.linspace(0.02, 0.3, side),
+        "w": np.linspace(0.7, 2.1, side),
+        "output": {"X": "x(end)", "R": "rms(x)", "P": "max(abs(x))"},
+    }
+    return job, job | {"solver": "point"}
+
+
+def chart_long_series(side: int) -> Pair:
+    job = chart_long_response(side)[0] | {"t": np.linspace(0, 230, 117), "output": "x"}
+    return job, job | {"solver": "point"}
+
+
+def repeat_table(periods: int) -> Pair:
+    t = np.linspace(0, np.pi, 61)
+    table = {"W": {"x": t.tolist(), "values": (np.cos(2 * t) + 0.3 * np.sin(4 * t)).tolist()}}
+    late = {"t": periods * np.pi + 1, "output": "x(end)"}
+    formula = make_mathieu("(cos(2*t) + 0.3*sin(4*t))", 45) | late
+    return make_mathieu("W(mod(t, pi))", 45) | late | {"data": table}, formula
+
+
+def add_floquet_exponent(side: int) -> Pair:
+    job = make_mathieu("cos(2*t)", side) | {"t": 23}
+    return job | {"output": {"P": "max(abs(x))", "M": "mu"}}, job | {"output": "max(abs(x))"}
+
+
+def oscillate_quickly(frequency: int) -> Pair:
+    def oscillate(w: int) -> Keys:
+        job = {"equations": "x'' + (a + q*cos(t))*x = 0", "start": {"x": 1, "x'": 0}, "t": 5, "output": "x(5)"}
+        return job | {"a": np.linspace(1, 2, 23) * w**2, "q": np.linspace(0, 0.4, 23) * w**2}
+
+    return oscillate(frequency), oscillate(10)
+
+
+def clip_stiff_rates(cells: int) -> Pair:
+    job = diffuse_stiffly(cells)[0]
+    return job | {"equations": job["equations"].replace("k*x[j]^2", "k*max(x[j], 0)^2")}, job
+
+
 # The jobs for a size, the twin in words, the two sizes, and their unit.
 FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
     "driven orbit": (find_orbit, "waiting out the transient", (8, 32), "variables"),
@@ -407,6 +512,19 @@ FEATURES: dict[str, tuple[Callable[[int], Pair], str, tuple[int, int], str]] = {
     "file with `missing`": (skip_markers, "a file without those rows", (700, 70_000), "rows"),
     "column of times of day": (join_times_of_day, "one column of dates", (700, 70_000), "rows"),
     "edges with `repeated`": (repeat_edges, "each edge once", (130, 3700), "nodes"),
+    "`peak`": (count_peaks, "a condition on the rate", (70, 3700), "points"),
+    "`repeats`": (find_periods, "its section", (70, 1300), "points"),
+    "Lyapunov spectrum": (find_spectrum, "the largest exponent", (17, 370), "points"),
+    "`argmin` over an index": (label_basins, "the final value", (7, 230), "attractors"),
+    "swept subscript": (sweep_subscript, "an axis of the values", (170, 17_000), "rows"),
+    "seed for each point": (seed_each_point, "one seed", (17, 700), "points"),
+    "relay that switches at the start": (switch_relay, "a start after the switch", (70, 3700), "points"),
+    "long linear chart": (chart_long_response, "solving every point", (37, 130), "values per axis"),
+    "long linear series": (chart_long_series, "solving every point", (37, 170), "values per axis"),
+    "repeated table": (repeat_table, "a formula", (17, 1700), "periods"),
+    "`mu` beside a peak": (add_floquet_exponent, "the peak alone", (37, 230), "values per axis"),
+    "many oscillations": (oscillate_quickly, "the frequency 10", (700, 70_000), "radians per unit of time"),
+    "idle kink with BDF steps": (clip_stiff_rates, "no kink", (37, 170), "variables"),
 }
 
 

@@ -36,8 +36,11 @@ class Topic(NamedTuple):
 ADAPTIVE_PEERS, FIXED_PEERS = "compiled adaptive loops, at the script's tolerance", "compiled loops with the script's fixed or capped step"
 # The README may show any row that has a peer, so such a row must not refer to its neighbours.
 TOPICS = {
+    "original_loop": Topic("the original script, with only the import changed", "its loop over SciPy's `odeint`"),
+    "original_call": Topic("the original script as one call", "its loop over SciPy's `odeint`"),
     "two_stage": Topic("the two-stage problem at 480,000 points", "heyoka, in batches"),
     "linear": Topic("24 other linear charts of 90,000 points", "heyoka, in batches"),
+    "long_linear": Topic("12 long linear charts of 160,000 points", "heyoka, in batches"),
     "floquet": Topic("a Floquet chart", "heyoka, with NumPy's eigenvalues"),
     "boost": Topic("whole programs for the two-stage problem at 10,000 points", "Boost.odeint"),
     "scipy": Topic("whole programs for the two-stage problem at 10,000 points", "the fastest plain loop over SciPy's `odeint`"),
@@ -79,7 +82,7 @@ TOPICS = {
     "two_workers": Topic("a scan of a few seconds on two workers", "hillsweep on two threads", has_peer=False),
     "short": Topic("a job of about 10 ms on two workers", "hillsweep on one thread", has_peer=False),
 }
-README_TOPICS = ("two_stage", "linear", "script_sweeps", "planes", "adaptive", "tightened", "nonstiff")
+README_TOPICS = ("original_loop", "original_call", "two_stage", "linear", "long_linear", "script_sweeps", "planes", "adaptive", "tightened", "nonstiff")
 
 
 def compute_mean(ratios: list[Median]) -> Median:

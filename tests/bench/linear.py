@@ -19,9 +19,10 @@ from peers.model import Array, Entry, Model, list_points
 from peers.taylor import compile_heyoka
 from timing import NOT_MEASURED, ONE_CASE, SEVERAL_CASES, Effort, Median, time_in_turns
 
-CHARTS = Path(__file__).parent / "models/linear_charts.json"
+MODELS = Path(__file__).parent / "models"
+# Each topic's file of charts, and their shape.
+CHARTS = {"linear": ("linear_charts.json", [300, 300]), "long_linear": ("long_linear_charts.json", [400, 400])}
 JOB = Path(ROOT, "client/examples/two_stage.json")
-SHAPE = [300, 300]
 SAMPLED = 32  # values of each axis, at which the peer is timed
 TOLERANCE, ORDER = 1e-9, 12  # hillsweep's default, and the order that heyoka chooses for it
 TWO_STAGE = {
@@ -60,16 +61,20 @@ def measure_two_stage(entry: Entry, batches: list[int]) -> Result:
 
 
 def measure_chart(entry: Entry, batches: list[int]) -> Result:
-    model = Model({"shape": SHAPE} | entry)
+    model = Model(entry)
     return compare(model, partial(model.solve, TOLERANCE), model.to_array, slice(None), batches, SEVERAL_CASES)
 
 
 def report(budget: Budget, is_smoke: bool) -> Blocks:
     cases = [("two_stage", measure_two_stage, TWO_STAGE | {"name": f"{m * n:,} points", "shape": [m, n]})
              for m, n in ([800, 600], [100, 100])]
-    cases += [("linear", measure_chart, entry) for entry in json.loads(CHARTS.read_text())[:1 if is_smoke else None]]
-    lines, ratios = format_header("chart", "seconds", "heyoka's", "true error", "heyoka's"), []
+    for topic, (file, shape) in CHARTS.items():
+        entries = json.loads((MODELS / file).read_text())[:1 if is_smoke else None]
+        cases += [(topic, measure_chart, {"shape": shape} | entry) for entry in entries]
+    tables = {topic: format_header("chart", "seconds", "heyoka's", "true error", "heyoka's") for topic in CHARTS}
+    ratios = []
     for topic, measure, entry in cases:
+        lines = tables.get(topic, tables["linear"])
         result = budget.call(measure, entry, [8] if is_smoke else [4, 8, 16])
         label = "the two-stage problem, " * (topic == "two_stage") + entry["name"]
         if isinstance(result, Failure):
@@ -80,7 +85,7 @@ def report(budget: Budget, is_smoke: bool) -> Blocks:
             lines.append(format_row(label, result.seconds, "≈" + format_number(result.peer_seconds),
                                     f"{result.error:.0e}", f"{result.peer_error:.0e}"))
         ratios.append(Ratio(topic, entry["name"], ratio.rounds, is_typical=entry.get("shape") != [100, 100]))
-    return {"linear": lines, "headlines": ratios}
+    return tables | {"headlines": ratios}
 
 
 if __name__ == "__main__":

@@ -57,7 +57,8 @@ def list_jobs() -> dict[str, Callable[[], Solve]]:
     jobs: dict[str, Callable[[], Solve]] = {}
     for name, make in hill_jobs.JOBS.items():
         jobs[f"hill/{name}"] = partial(prepare_keys, make)
-    for file, defaults in ("linear_charts", {"shape": [300, 300]}), ("corpus", {}), ("extended", {}), ("untuned", {}):
+    for file in "linear_charts", "long_linear_charts", "corpus", "extended", "untuned":
+        defaults = {"shape": [300, 300]} if "linear" in file else {}
         for entry in json.loads((HERE / f"models/{file}.json").read_text()):
             jobs[f"{file}/{entry['name']}"] = lambda entry=defaults | entry: partial(Model(entry).solve, 1e-9)
     for name in features.FEATURES:

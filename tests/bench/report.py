@@ -34,6 +34,7 @@ import jacobians
 import linear
 import networks
 import noise
+import original
 import pdes
 import peaks
 import pool
@@ -53,29 +54,30 @@ PAGES = ("README.md", "tests/bench/README.md")
 OUTPUT = Path(ROOT, "build/bench")
 # Each part's function, and the seconds after the start by which it must end.
 PARTS = {
-    "two_stage": (two_stage.report, 200),
-    "linear": (linear.report, 320),
-    "research": (research.report, 1460),
-    "floquet": (floquet.report, 1500),
-    "jacobians": (jacobians.report, 1620),
-    "corpus": (corpus.report, 2000),
-    "extended": (corpus.report_extended, 2200),
-    "untuned": (corpus.report_untuned, 2300),
-    "scripts": (scripts.report, 2500),
-    "pdes": (pdes.report, 2930),
-    "pool": (pool.report, 3160),
-    "networks": (networks.report, 3700),
-    "calls": (calls.report, 3900),
-    "cliffs": (cliffs.report, 4150),
-    "noise": (noise.report, 4280),
-    "reactions": (reactions.report, 4400),
-    "delays": (delays.report, 4520),
-    "seasonal": (seasonal.report, 4540),
-    "peaks": (peaks.report, 4600),
-    "cell_scans": (cell_scans.report, 4800),
-    "published": (published.report, 5900),
-    "long_pool": (pool.report_long, 6100),
-    "constraints": (constraints.report, 6300),
+    "original": (original.report, 200),
+    "two_stage": (two_stage.report, 400),
+    "linear": (linear.report, 620),
+    "research": (research.report, 1760),
+    "floquet": (floquet.report, 1800),
+    "jacobians": (jacobians.report, 1920),
+    "corpus": (corpus.report, 2300),
+    "extended": (corpus.report_extended, 2500),
+    "untuned": (corpus.report_untuned, 2600),
+    "scripts": (scripts.report, 2800),
+    "pdes": (pdes.report, 3230),
+    "pool": (pool.report, 3460),
+    "networks": (networks.report, 4000),
+    "calls": (calls.report, 4200),
+    "cliffs": (cliffs.report, 4450),
+    "noise": (noise.report, 4580),
+    "reactions": (reactions.report, 4700),
+    "delays": (delays.report, 4820),
+    "seasonal": (seasonal.report, 4840),
+    "peaks": (peaks.report, 4900),
+    "cell_scans": (cell_scans.report, 5100),
+    "published": (published.report, 6200),
+    "long_pool": (pool.report_long, 6400),
+    "constraints": (constraints.report, 6600),
 }
 PUBLISHED_PARTS = {"published", "cell_scans", "jacobians"}  # they take the models of --published
 MEASUREMENT_SECONDS = 180
