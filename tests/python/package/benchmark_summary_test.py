@@ -14,7 +14,15 @@ from headlines import TOPICS, Ratio, select_for_readme, summarize, write_for_rea
 from rounding import describe_speed
 from timing import Effort, Median, take_turns
 
-FIRST = ["two_stage", "linear", "script_sweeps", "planes"]
+FIRST = [
+    "original_loop",
+    "original_call",
+    "two_stage",
+    "linear",
+    "long_linear",
+    "script_sweeps",
+    "planes",
+]
 
 
 def faster(*factors: float) -> Median:
@@ -88,13 +96,13 @@ class Selection(unittest.TestCase):
             [*FIRST, "tightened", "nonstiff", "adaptive"],
         )
 
-    def test_any_worst_class_fits_within_eight_rows(self):
+    def test_any_worst_class_fits_within_eleven_rows(self):
         for worst in (name for name, topic in TOPICS.items() if topic.has_peer):
             with self.subTest(worst):
                 ratios = [Ratio(name, "a case", [2 if name == worst else 1]) for name in TOPICS]
                 rows = select_for_readme(ratios)
                 self.assertEqual(rows[-1], worst)
-                self.assertLessEqual(len(rows), 8)
+                self.assertLessEqual(len(rows), 11)
                 self.assertLessEqual({"adaptive", "tightened", "nonstiff"}, set(rows))
 
     def test_the_readme_gives_the_figure_of_the_new_sweeps(self):
