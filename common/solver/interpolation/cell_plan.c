@@ -165,9 +165,19 @@ static bool gives_up(struct cell_plan *s, const struct judgement *j, double pare
 {
     const bool is_hopeless = NODE_COST * j->density > s->rival_share && j->density < INFINITY &&
                              j->density > THINNING_SHARE * parent_density;
-    if (s->rival_share == 1 || (s->rival_budget >= 2 * j->effort && !is_hopeless))
+    const double needed = (s->spent + 2 * j->effort) / (RIVAL_BUDGET_SHARE * s->points);
+    if (s->rival_share == 1 || (s->rival_share >= needed && !is_hopeless))
         return false;
-    s->has_given_up = true;
+    s->halving_share = find_lesser(needed, s->halving_share);
+    return true;
+}
+
+/* The second half of a cell need not be planned if the first costs more than the whole rival. */
+static bool has_lost(struct cell_plan *s, double first_half)
+{
+    if (s->rival_share == 1 || first_half <= s->rival_share * s->points)
+        return false;
+    s->halving_share = find_lesser(first_half / s->points, s->halving_share);
     return true;
 }
 
@@ -180,10 +190,14 @@ static int plan_cell(struct cell_plan *s, struct cell *c, double parent_density,
     if (judge(s, c, &j, progress) != 0)
         return -1;
     const double effort = j.effort < INFINITY ? j.effort : JUDGEMENT_COST;
-    s->budget -= effort, s->rival_budget -= effort;
+    s->budget -= effort, s->spent += effort;
     if (may_gain_from_halves(s, c, &j) && !gives_up(s, &j, parent_density))
         cell_tree_split(&s->tree, c, j.direction, divide_up(c->count[j.direction], 2));
     for (size_t k = 0; c->part != NULL && k < 2; k++) {
+        if (has_lost(s, halves)) {
+            halves = INFINITY;
+            break;
+        }
         const double kept = k == 0 ? s->budget / 2 : 0;
         s->budget -= kept;
         if (plan_cell(s, &c->part[k], j.density, &halves, progress) != 0)
@@ -200,9 +214,9 @@ int cell_plan_decide(void *plan, struct cell *root, const struct progress *progr
 {
     struct cell_plan *s = plan;
     double cost = 0;
-    s->budget = find_lesser(BUDGET_SHARE * cell_count_points(root), BUDGET_MAX);
-    s->rival_budget = RIVAL_BUDGET_SHARE * s->rival_share * cell_count_points(root);
+    s->points = cell_count_points(root), s->spent = 0;
+    s->budget = find_lesser(BUDGET_SHARE * s->points, BUDGET_MAX);
     const int status = plan_cell(s, root, INFINITY, &cost, progress);
-    s->share = cost / cell_count_points(root);
+    s->share = cost / s->points;
     return status;
 }

@@ -12,11 +12,11 @@ struct cell_plan {
     struct cell_tree tree; /* its fits are those of cell_fit.h */
     struct node_solver solver;
     struct majorant *majorant;
-    double share; /* the cost of the latest plane, over that of integrating its points */
-    double budget;
-    double rival_share;  /* below 1 only in a forecast; see interpolant.h */
-    double rival_budget; /* what is left of the judgements that the rival allows */
-    bool has_given_up;   /* the rival has prevented a halving */
+    double share;         /* the cost of the latest plane, over that of integrating its points */
+    double points;        /* of that plane */
+    double budget, spent; /* for its judgements */
+    double rival_share;   /* below 1 only in a forecast; see interpolant.h */
+    double halving_share; /* as in struct interpolant_forecast */
 };
 
 /* The `decide` of the tree, whose owner is the plan. */

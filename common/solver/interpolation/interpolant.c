@@ -131,17 +131,17 @@ int interpolant_solve(struct interpolant *s, struct point_solver next, struct po
 int interpolant_forecast(struct interpolant *s, double rival_share,
                          struct interpolant_forecast *out, const struct progress *progress)
 {
-    *out = (struct interpolant_forecast){.share = 1, .is_final = true};
+    *out = (struct interpolant_forecast){.share = 1, .halving_share = INFINITY};
     if (s == NULL)
         return 0;
     const struct plane_place place = plane_locate_middle(&s->plane);
-    s->cells.rival_share = rival_share, s->cells.has_given_up = false;
+    s->cells.rival_share = rival_share, s->cells.halving_share = INFINITY;
     const bool is_stopped = cell_tree_find(&s->cells.tree, &place, progress) == NULL;
     *out = (struct interpolant_forecast){
         s->cells.share, (double)s->plane.count[OUTER] * (double)s->plane.count[INNER],
-        !s->cells.has_given_up};
+        s->cells.halving_share};
     s->cells.rival_share = 1;
-    if (!out->is_final)
+    if (out->halving_share < INFINITY)
         cell_tree_clear(&s->cells.tree);
     return is_stopped ? -1 : 0;
 }

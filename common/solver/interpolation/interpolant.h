@@ -28,7 +28,9 @@ double interpolant_forecast_share(const struct model_problem *problem);
 struct interpolant_forecast {
     double share;  /* as above */
     double points; /* of the plane */
-    bool is_final; /* no further halving would be tried, whatever the rival */
+    /* No further halving would be tried against a rival that costs less. The plan is *final* if
+     * this is infinite. */
+    double halving_share;
 };
 
 /* The same in competition with a method that costs `rival_share`, at most 1. It gives up halving

@@ -55,11 +55,11 @@ static int compare_methods(const struct chart_request *r, struct interpolant *in
     if (map_choice_make(&r->maps, &maps, progress) != 0)
         return -1;
     if (maps.share == 1) {
-        out->share = own.is_final ? own.share : (double)NAN;
+        out->share = own.halving_share == INFINITY ? own.share : (double)NAN;
         return 0;
     }
     const double rival = fmin(MAP_HANDICAP * maps.share, (1 + maps.share) / 2);
-    if (own.share >= rival && !own.is_final &&
+    if (own.share >= rival && rival >= own.halving_share &&
         interpolant_forecast(interpolant, rival, &own, progress) != 0)
         return -1;
     out->share = own.share;

@@ -236,6 +236,14 @@ class Grids(unittest.TestCase):
             maps.append(tally["maps"].steps)
         self.assertLess(maps[1], 4.5 * maps[0])
 
+    def test_a_lost_interpolation_is_judged_once(self):
+        """Each judgement integrates 32 pilot points."""
+        equation = "x'' + (a - 2*q*cos(2*t))*x = 0.01*cos(0.31*t)"
+        keys = {"start": REST, "t": 250, "q": L(0.1, 0.7, 96), "a": L(0, 0.1, 96)}
+        _, tally = work.solve_and_count(equation, output="x(end)", **keys)
+        self.assertEqual(tally["maps"].finished, 96 * 96)
+        self.assertIn(tally["taylor"].finished, range(32, 64))
+
 
 if __name__ == "__main__":
     unittest.main()
