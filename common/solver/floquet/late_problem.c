@@ -18,9 +18,6 @@
 #define SPAN_MARGIN          1.001       /* for the rounding of its middle */
 #define MISMATCH_MAX         DBL_EPSILON /* relative, between the periods of two terms */
 
-/* A period takes about this many Taylor steps, and one more for each piece of a table. */
-constexpr double STEPS_PER_PERIOD = 8;
-
 /* The setup takes as long as this many steps of one point, if the points fill the lanes. Any fewer
  * points take as long as LANE_POINTS do. */
 constexpr double SETUP_STEPS = 3000;
@@ -337,14 +334,14 @@ static double count_periods_needed(const struct late_problem *p)
                            p->source->model->first_integrator != FIRST_AUTO;
     const bool is_searched =
         p->finds_period && p->system.model->period == NODE_NONE && !shares_background(p);
-    const double steps = STEPS_PER_PERIOD + count_pieces(p->system.model);
+    const double steps = p->period_steps;
     const double setup = is_forced     ? FORCED_PERIODS_MIN
                          : is_searched ? SEARCHED_PERIODS_MIN
                                        : SETUP_STEPS / fmax(p->grid_points, LANE_POINTS) / steps;
     const double periods =
         setup + fmax(LATE_PERIODS_PER_COLUMN * late_problem_count_integrations(p),
                      late_problem_count_power_steps(p) / steps);
-    const bool is_chart = p->grid_points >= CHART_POINTS_MIN && steps == STEPS_PER_PERIOD;
+    const bool is_chart = p->grid_points >= CHART_POINTS_MIN && steps == LATE_STEPS_PER_PERIOD;
     return is_chart ? fmax(periods, CHART_PERIODS_MAX) : periods;
 }
 
@@ -389,6 +386,7 @@ static bool judge_span(struct late_problem *p)
     p->is_uniform = is_constant &&
                     (p->total_times == p->time_count || source->times.value != NULL) &&
                     (!p->finds_period || shares_background(p));
+    p->period_steps = LATE_STEPS_PER_PERIOD + count_pieces(p->system.model);
     p->grid_points = 1;
     for (size_t j = 0; p->source->axis != NULL && j < source->parameter_count; j++)
         p->grid_points *= (double)p->source->axis[j].count;
@@ -409,8 +407,10 @@ struct late_problem *late_problem_create(const struct model_problem *source)
         p->is_reducible = is_reducible(p->system.model, &p->structure);
         remove_idle_terms(p);
         p->node[LATE_PERIOD] = find_period(p);
-        if (p->node[LATE_PERIOD] != NODE_NONE && judge_span(p))
+        if (p->node[LATE_PERIOD] != NODE_NONE && judge_span(p)) {
+            p->charts = chart_route_create_shared();
             return p;
+        }
     }
     late_problem_destroy(p);
     return NULL;
@@ -420,6 +420,7 @@ void late_problem_destroy(struct late_problem *p)
 {
     if (p == NULL)
         return;
+    chart_route_destroy_shared(p->charts);
     propagation_fini(&p->propagation);
     structure_fini(&p->structure);
     derived_fini(&p->system);

@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_FLOQUET_LATE_PROBLEM_H
 
 #include "common/model/analysis/structure.h"
+#include "common/solver/charts/chart_route.h"
 #include "common/solver/floquet/derived.h"
 #include "common/solver/floquet/propagation.h"
 
@@ -14,6 +15,9 @@ enum { LATE_SLOTS_MAX = 16 };
 
 /* Over fewer periods, the whole span is always affordable, and its errors are no larger. */
 constexpr double LATE_FEW_PERIODS = 32;
+
+/* A period takes about this many Taylor steps, and one more for each piece of a table. */
+constexpr double LATE_STEPS_PER_PERIOD = 8;
 
 /* Integrating a column over one period takes as long as so many periods of the whole span. */
 constexpr double LATE_PERIODS_PER_COLUMN = 2;
@@ -36,9 +40,11 @@ struct late_problem {
     size_t remainders;  /* of those times (remainders.h), as far as that is known in advance */
     /* An integration gives one column at the end of the period, and at slots - 1 remainders. */
     size_t columns, slots;
-    double periods_min; /* fewer are not worth the shortcut */
+    double periods_min;  /* fewer are not worth the shortcut */
+    double period_steps; /* of the Taylor method */
     double grid_points;
     struct propagation propagation;
+    struct chart_shared *charts; /* for the columns on a grid */
 
     bool finds_period; /* each point must find or verify it, so its node is only an estimate */
     bool may_drift;    /* the terms have the period only to machine precision */

@@ -4,11 +4,11 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
+#include "common/solver/charts/chart_route.h"
 #include "common/solver/floquet/fundamental.h"
 #include "common/solver/floquet/late_problem.h"
 #include "common/solver/floquet/power_kernel.h"
 #include "common/solver/floquet/remainders.h"
-#include "common/solver/interpolation/interpolant.h"
 #include "common/solver/method/lockstep.h"
 #include "common/solver/method/point_listener.h"
 #include "common/solver/method/point_subset.h"
@@ -24,6 +24,9 @@
 #define LOGARITHM_MAX    500   /* of an entry of a matrix that needs no exponent */
 #define CELL_TOLERANCE   1e-10 /* its nodes have the accuracy of the direct columns */
 #define CELL_ERROR       3e-13 /* the usual relative error of an interpolated matrix */
+
+/* The usual relative error of a matrix from composed maps. */
+constexpr double MAP_ERROR = 1.5e-11;
 
 /* Rounding explains relative errors up to JORDAN_ERROR N^2, which occur at a double multiplier. */
 #define JORDAN_ERROR 1e-12
@@ -48,6 +51,11 @@ constexpr size_t PROPAGATED_REMAINDERS_MAX = 256;
 constexpr double INTERPOLATED_NODES = 1000;
 constexpr double INTERPOLATED_SHARE = 0.06;
 
+/* A column from a chart costs so many periods of the whole span, because some of them miss the
+ * tolerance. A grid with fewer points does not repay interpolation, and needs maps for that. */
+constexpr double CHART_COLUMN_PERIODS = 0.3;
+constexpr double INTERPOLATED_POINTS_MIN = 2000;
+
 /* An integrated period adds at least this relative error to its powers. */
 constexpr double COLUMN_ERROR_MIN = 3e-14;
 
@@ -60,7 +68,6 @@ struct group {
 
 struct late_values {
     const struct late_problem *problem;
-    struct node_store *nodes;
     enum isa isa;
     struct evaluator *evaluator;
     struct point_times *times;
@@ -78,10 +85,11 @@ struct late_values {
     struct linear_problem orbit; /* for the period, with the next two */
     struct fundamental search;
     struct fundamental_work periods;
-    struct model_problem chart; /* of the columns, with the next four */
+    struct model_problem chart; /* of the columns, with the next five */
     struct model *chart_model;
     double *constant;
-    struct interpolant *interpolant;
+    struct chart_route route;
+    bool has_sought_route;
     struct point_table interpolated;
 
     struct point_table *points; /* of the current call */
@@ -97,12 +105,11 @@ static size_t count_nodes(const struct late_problem *p)
     return LATE_INITIAL + p->structure.count + p->time_count;
 }
 
-static void *workspace_create(const void *shared, struct node_store *nodes, enum isa isa)
+static void *workspace_create(const void *shared, enum isa isa)
 {
     const struct late_problem *p = shared;
     struct late_values *w = mem_alloc(1, sizeof *w);
     *w = (struct late_values){.problem = p,
-                              .nodes = nodes,
                               .isa = isa,
                               .evaluator =
                                   evaluator_create(p->system.model, p->node, count_nodes(p)),
@@ -116,7 +123,7 @@ static void workspace_destroy(void *workspace)
 {
     struct late_values *w = workspace;
     point_table_fini(&w->interpolated);
-    interpolant_destroy(w->interpolant);
+    chart_route_fini(&w->route);
     model_destroy(w->chart_model);
     mem_free(w->constant);
     fundamental_work_fini(&w->periods);
@@ -208,7 +215,41 @@ static void set_up_chart(struct late_values *w)
     w->chart =
         (struct model_problem){w->chart_model, w->columns.axis, w->problem->source->integrator,
                                .planner = w->problem->source->planner};
-    w->interpolant = interpolant_create(&w->chart, w->nodes, w->isa);
+}
+
+static double count_uniform_periods(const struct late_problem *p)
+{
+    const struct expr_node *x = p->system.model->graph.node;
+    return (x[p->node[LATE_LAST]].value - x[p->node[LATE_FROM]].value) /
+           x[p->node[LATE_PERIOD]].value;
+}
+
+/* Whether the columns of a grid form one linear chart, whose errors the powers can afford. */
+static bool has_chart(const struct late_problem *p)
+{
+    return p->is_uniform && !p->may_drift && p->remainders < p->slots &&
+           CELL_ERROR * count_uniform_periods(p) <= p->source->model->tolerance;
+}
+
+/* Hill's propagator is both faster and more accurate than composed maps. */
+static bool may_compose_maps(const struct late_problem *p)
+{
+    return p->propagation.shared == NULL &&
+           MAP_ERROR * count_uniform_periods(p) <= p->source->model->tolerance;
+}
+
+static int seek_route(struct late_values *w, const struct progress *progress)
+{
+    const struct late_problem *p = w->problem;
+    if (w->constant == NULL)
+        set_up_chart(w);
+    const struct map_request maps = {
+        &w->chart, w->isa, .share_max = may_compose_maps(p) ? 1 : 0,
+        .integration = {p->period_steps, PERIOD_NS / LATE_STEPS_PER_PERIOD * p->period_steps}};
+    if (chart_route_init(&w->route, &(struct chart_request){p->charts, maps, true}, progress) != 0)
+        return -1;
+    w->has_sought_route = true;
+    return 0;
 }
 
 /* ---- from the columns to the observables ---- */
@@ -425,21 +466,29 @@ static void write_rows(const struct late_values *w, struct point_table *rows)
     }
 }
 
-/* Solves the groups in one of the two tables. Rows that are not interpolated stay NaN. */
-static int solve_groups(struct late_values *w, struct point_table *rows,
-                        const struct progress *progress)
+/* Rows that neither method takes stay NaN. */
+static int solve_chart(struct late_values *w, const struct progress *progress)
 {
     const struct point_solver no_solver = {.solve = leave_unsolved};
     const struct progress waiting = progress_waiting(progress);
+    if (!w->has_sought_route && seek_route(w, &waiting) != 0)
+        return -1;
+    if (w->route.propagator != NULL)
+        return propagator_solve(w->route.propagator, no_solver, &w->interpolated, &waiting);
+    if (w->route.interpolant != NULL)
+        return interpolant_solve(w->route.interpolant, no_solver, &w->interpolated, &waiting);
+    return 0;
+}
+
+/* Solves the groups in one of the two tables. */
+static int solve_groups(struct late_values *w, struct point_table *rows,
+                        const struct progress *progress)
+{
     if (w->group_count == 0)
         return 0;
     write_rows(w, rows);
-    if (rows == &w->interpolated && w->constant == NULL)
-        set_up_chart(w);
-    if (rows == &w->direct.table
-            ? derived_solve(&w->direct, progress) != 0
-            : w->interpolant != NULL &&
-                  interpolant_solve(w->interpolant, no_solver, rows, &waiting) != 0)
+    if (rows == &w->direct.table ? derived_solve(&w->direct, progress) != 0
+                                 : solve_chart(w, progress) != 0)
         return -1;
     for (size_t k = 0; k < w->group_count; k++)
         for (size_t slot = 1; slot <= w->group[k].count; slot++)
@@ -690,12 +739,11 @@ static bool prefers_propagator(const struct late_problem *p)
            (share < INTERPOLATED_SHARE || share * p->grid_points < INTERPOLATED_NODES);
 }
 
-static bool may_interpolate(struct late_values *w)
+static bool may_use_chart(struct late_values *w)
 {
     const struct late_problem *p = w->problem;
-    if (!w->points->is_on_grid || !p->is_uniform || p->may_drift || p->remainders >= p->slots ||
-        w->batch == NULL || CELL_ERROR * count_periods(w, 0) > w->points->model->tolerance ||
-        prefers_propagator(p) || !set_up_columns(w))
+    if (!w->points->is_on_grid || w->batch == NULL || !has_chart(p) || prefers_propagator(p) ||
+        !set_up_columns(w))
         return false;
     if (w->chart_model == NULL) {
         w->chart_model = model_copy(w->columns.model);
@@ -703,7 +751,7 @@ static bool may_interpolate(struct late_values *w)
         w->chart_model->observable_count = p->slots * p->structure.count;
         point_table_init(&w->interpolated, w->chart_model, ROWS_MAX);
     }
-    return w->constant == NULL || w->interpolant != NULL;
+    return !w->has_sought_route || w->route.interpolant != NULL || w->route.propagator != NULL;
 }
 
 /* The whole span usually has the larger errors. It is better after a late start, if the terms
@@ -738,7 +786,7 @@ static int solve(void *own, struct point_solver next, struct point_table *points
     evaluate_nodes(w);
     if (open_points(w, is_open, progress) != 0 ||
         (w->early_shared != NULL && solve_reductions(w, is_open, progress) != 0) ||
-        (may_interpolate(w) && solve_points(w, &w->interpolated, is_open, progress) != 0) ||
+        (may_use_chart(w) && solve_points(w, &w->interpolated, is_open, progress) != 0) ||
         propagate_points(w, is_open, progress) != 0 ||
         solve_points(w, &w->direct.table, is_open, progress) != 0)
         return -1;
@@ -781,22 +829,19 @@ static bool takes_all(const void *shared)
     return p->is_uniform;
 }
 
-/* The columns of a grid are interpolated, but some of them miss the tolerance. A small grid does
- * not repay that setup, and integrates them all. A column costs so many periods of the whole span.
- */
+/* The costs are in periods of the whole span. */
 static double find_rival_share(const void *shared)
 {
-    constexpr double INTERPOLATED_PERIODS = 0.4;
-    constexpr double INTERPOLATED_POINTS_MIN = 2000;
     const struct late_problem *p = shared;
-    const double column =
-        p->grid_points < INTERPOLATED_POINTS_MIN ? LATE_PERIODS_PER_COLUMN : INTERPOLATED_PERIODS;
-    const struct expr_node *x = p->system.model->graph.node;
-    const double periods =
-        (x[p->node[LATE_LAST]].value - x[p->node[LATE_FROM]].value) / x[p->node[LATE_PERIOD]].value;
-    return p->propagation.shared == NULL && periods < LATE_FEW_PERIODS
-               ? column * late_problem_count_integrations(p) / periods
-               : 0;
+    const double periods = count_uniform_periods(p);
+    if (p->propagation.shared != NULL || periods >= LATE_FEW_PERIODS)
+        return 0;
+    const bool is_cheap =
+        has_chart(p) && (p->grid_points >= INTERPOLATED_POINTS_MIN || may_compose_maps(p));
+    const double column = is_cheap ? CHART_COLUMN_PERIODS : LATE_PERIODS_PER_COLUMN;
+    const double cost = column * late_problem_count_integrations(p) +
+                        late_problem_count_power_steps(p) / p->period_steps;
+    return fmin(cost / periods, 1);
 }
 
 /* A typical time, without interpolation. */

@@ -3,7 +3,6 @@
 
 #include "common/solver/method/method.h"
 
-struct node_store;
 struct transition_method;
 
 /* A way to compute the observables of a trajectory without integrating its whole span. It stands
@@ -21,8 +20,7 @@ struct shortcut {
      * cheaper still, or 0. */
     double (*rival_share)(const void *shared);
     double (*point_cost_ns)(const void *shared);
-    /* Borrows a store for the nodes of its interpolation. */
-    void *(*workspace_create)(const void *shared, struct node_store *nodes, enum isa isa);
+    void *(*workspace_create)(const void *shared, enum isa isa);
     void (*workspace_destroy)(void *workspace);
     int (*solve)(void *workspace, struct point_solver next, struct point_table *points,
                  const struct progress *progress);

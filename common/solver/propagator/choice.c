@@ -146,7 +146,10 @@ int map_choice_make(const struct map_request *r, struct map_choice *out,
     *out = (struct map_choice){.share = 1};
     if (r->share_max == 0 || !is_chart(r->problem) || !find_systems(r->problem, system))
         return 0;
-    int status = measure_effort(r->problem, r->integrator, &out->integration, progress);
+    out->integration = r->integration;
+    int status = r->integration.ns > 0
+                     ? 0
+                     : measure_effort(r->problem, r->integrator, &out->integration, progress);
     for (size_t k = 0; k < 3; k++)
         if (status == 0 && may_improve(r, system[k], out))
             status = try_system(r, system[k], out, progress);

@@ -5,16 +5,17 @@
 
 /* Decides whether a problem gains from composed maps, and in which axes. It builds no map. */
 
-struct map_request {
-    const struct model_problem *problem;
-    enum isa isa;
-    struct point_solver integrator; /* for a few trial points */
-    double share_max;               /* at most 1; see `share` below */
-};
-
 /* What an integrated point costs. */
 struct point_effort {
     double steps, ns;
+};
+
+struct map_request {
+    const struct model_problem *problem;
+    enum isa isa;
+    struct point_solver integrator;  /* for a few trial points */
+    double share_max;                /* at most 1; see `share` below */
+    struct point_effort integration; /* replaces the trial, unless it is zero */
 };
 
 struct map_choice {

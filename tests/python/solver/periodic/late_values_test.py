@@ -186,6 +186,18 @@ class LateValues(unittest.TestCase):
         other = hs.solve(equations, threads=2, tiles=[7, 3], **job)
         assert_array_equal([other["F"], other.error["F"]], [chart["F"], chart.error["F"]])
 
+    def test_a_small_forced_chart_takes_its_columns_from_maps(self):
+        """x = exp(q sin(2 t) / 2) u, where u'' + w^2 u = 1."""
+        equations = ["x' = q*cos(2*t)*x + v", "v' = q*cos(2*t)*v - w^2*x + exp(q*sin(2*t)/2)"]
+        q, w = np.linspace(0, 1, 40)[:, None], np.linspace(0.5, 2.5, 40)
+        job = {"start": {"x": 0, "v": 0}, "t": 130, "q": q[:, 0], "w": w, "output": "x(130)"}
+        chart, work = solve_and_count(equations, **job)
+        true = np.exp(q * np.sin(260) / 2) * (1 - np.cos(130 * w)) / w**2
+        assert_covers(chart, true, 1e-7, slack=1e-13)
+        self.assertEqual(work["maps"].attempts, 3 * true.size)
+        self.assertLess(work["taylor"].finished, true.size)
+        assert_array_equal(hs.solve(equations, tiles=[5, 7], threads=2, **job)["F"], chart["F"])
+
     def test_a_state_that_is_far_smaller_than_another_keeps_its_digits(self):
         equations = ["x' = (cos(t) - 0.25)*x", "y' = cos(t)*y + x"]
         output = {"F": "log(x(1000))", "G": "y(1000)"}

@@ -42,6 +42,9 @@ static const struct choice {
      "{`F`: `w(8)`}", 300, 0, "interpolation with a bound", ""},
     {"`equations`: `z'' + 0.02*z' + (2*a - 6*q*cos(2*t))*z = sin(2*t)`, "
      "`start`: {`z`: 1, `z'`: 0}, `t`: 39",
+     "{`F`: `z(39)`}", 30, 0, "monodromy", "forcing term"},
+    {"`equations`: `z'' + 0.02*z' + (2*a - 6*q*cos(2*t))*z = sin(2*t)`, "
+     "`start`: {`z`: 1, `z'`: 0}, `t`: 39, `tolerance`: 1e-11",
      "{`F`: `z(39)`}", 30, 0, "composed transition maps", "forcing term"},
     {FORCED, VALUE, 300, 0, "interpolation with a bound", "forcing term"},
     {"`equations`: `z'' = -a*sin(z) + q`, " START, VALUE, 5, 0, "Taylor series", "is nonlinear"},

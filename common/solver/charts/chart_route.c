@@ -1,5 +1,5 @@
 /* See chart_route.h. Costs are shares of the cost of integrating every point. */
-#include "common/solver/plan/chart_route.h"
+#include "common/solver/charts/chart_route.h"
 
 #include <math.h>
 #include <stdatomic.h>
@@ -16,30 +16,27 @@ struct chart_choice {
     double share;           /* NaN if it has been of no use to plan the interpolation */
 };
 
-struct chart_plan {
+struct chart_shared {
     struct node_store *nodes, *records;
     atomic_bool is_claimed, is_chosen;
     struct chart_choice choice;
 };
 
-struct chart_plan *chart_plan_create(void)
+struct chart_shared *chart_route_create_shared(void)
 {
-    struct chart_plan *plan = mem_alloc(1, sizeof *plan);
-    plan->nodes = node_store_create();
-    plan->records = node_store_create();
-    return plan;
+    struct chart_shared *shared = mem_alloc(1, sizeof *shared);
+    shared->nodes = node_store_create();
+    shared->records = node_store_create();
+    return shared;
 }
 
-void chart_plan_destroy(struct chart_plan *plan)
+void chart_route_destroy_shared(struct chart_shared *shared)
 {
-    node_store_destroy(plan->nodes);
-    node_store_destroy(plan->records);
-    mem_free(plan);
-}
-
-struct node_store *chart_plan_get_nodes(struct chart_plan *plan)
-{
-    return plan->nodes;
+    if (shared == nullptr)
+        return;
+    node_store_destroy(shared->nodes);
+    node_store_destroy(shared->records);
+    mem_free(shared);
 }
 
 static int compare_methods(const struct chart_request *r, struct interpolant *interpolant,
@@ -69,11 +66,11 @@ static int compare_methods(const struct chart_request *r, struct interpolant *in
 }
 
 /* Threads that arrive together all make the same choice, because none may wait for another. */
-static void keep_choice(struct chart_plan *plan, const struct chart_choice *choice)
+static void keep_choice(struct chart_shared *shared, const struct chart_choice *choice)
 {
-    if (!atomic_exchange(&plan->is_claimed, true)) {
-        plan->choice = *choice;
-        atomic_store(&plan->is_chosen, true);
+    if (!atomic_exchange(&shared->is_claimed, true)) {
+        shared->choice = *choice;
+        atomic_store(&shared->is_chosen, true);
     }
 }
 
@@ -81,13 +78,13 @@ static void keep_choice(struct chart_plan *plan, const struct chart_choice *choi
 static int choose(struct chart_route *route, const struct chart_request *r,
                   struct chart_choice *out, const struct progress *progress)
 {
-    const bool is_chosen = atomic_load(&r->plan->is_chosen);
-    *out = is_chosen ? r->plan->choice : (struct chart_choice){{.share = 1}, 1};
+    const bool is_chosen = atomic_load(&r->shared->is_chosen);
+    *out = is_chosen ? r->shared->choice : (struct chart_choice){{.share = 1}, 1};
     if (r->may_interpolate && out->maps.share == 1)
-        route->interpolant = interpolant_create(r->maps.problem, r->plan->nodes, r->maps.isa);
+        route->interpolant = interpolant_create(r->maps.problem, r->shared->nodes, r->maps.isa);
     const int status = is_chosen ? 0 : compare_methods(r, route->interpolant, out, progress);
     if (status == 0)
-        keep_choice(r->plan, out);
+        keep_choice(r->shared, out);
     if (status != 0 || out->maps.share < 1) {
         interpolant_destroy(route->interpolant);
         route->interpolant = nullptr;
@@ -103,7 +100,7 @@ int chart_route_init(struct chart_route *route, const struct chart_request *r,
         return -1;
     if (choice.maps.share < 1)
         route->propagator =
-            propagator_create(r->maps.problem, &choice.maps, r->plan->records, r->maps.isa);
+            propagator_create(r->maps.problem, &choice.maps, r->shared->records, r->maps.isa);
     return 0;
 }
 
@@ -115,8 +112,8 @@ void chart_route_fini(struct chart_route *route)
 
 static struct chart_choice find_choice(const struct chart_request *r)
 {
-    if (atomic_load(&r->plan->is_chosen))
-        return r->plan->choice;
+    if (atomic_load(&r->shared->is_chosen))
+        return r->shared->choice;
     struct chart_route route = {};
     struct chart_choice choice;
     (void)choose(&route, r, &choice, &(struct progress){}); /* nothing can stop it */

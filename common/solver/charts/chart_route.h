@@ -1,5 +1,5 @@
-#ifndef COMMON_SOLVER_PLAN_CHART_ROUTE_H
-#define COMMON_SOLVER_PLAN_CHART_ROUTE_H
+#ifndef COMMON_SOLVER_CHARTS_CHART_ROUTE_H
+#define COMMON_SOLVER_CHARTS_CHART_ROUTE_H
 
 #include "common/solver/interpolation/interpolant.h"
 #include "common/solver/propagator/propagator.h"
@@ -9,17 +9,14 @@
  * needed, and then kept for all threads. */
 
 /* What the threads share. Thread-safe. */
-struct chart_plan;
+struct chart_shared;
 
 /* Returns owned. */
-struct chart_plan *chart_plan_create(void);
-void chart_plan_destroy(struct chart_plan *plan);
-
-/* Borrows the store in which any method may keep the nodes of its interpolation. */
-struct node_store *chart_plan_get_nodes(struct chart_plan *plan);
+struct chart_shared *chart_route_create_shared(void);
+void chart_route_destroy_shared(struct chart_shared *shared);
 
 struct chart_request {
-    struct chart_plan *plan;
+    struct chart_shared *shared;
     struct map_request maps;
     bool may_interpolate;
 };
