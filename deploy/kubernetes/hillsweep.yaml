@@ -56,7 +56,7 @@ spec:
       initContainers:
         # Key files are refused unless they are their reader's alone, which those of a secret are not.
         - name: keys
-          image: hillsweep:0.13.0
+          image: hillsweep:0.14.0
           command: [sh, -c, "install -d -m 700 /keys/broker && install -m 600 /secret/* /keys/broker"]
           securityContext: &least
             allowPrivilegeEscalation: false
@@ -67,7 +67,7 @@ spec:
             - {name: keys, mountPath: /keys}
       containers:
         - name: broker
-          image: hillsweep:0.13.0
+          image: hillsweep:0.14.0
           command: [hillsweep-broker, --listen, "tcp://0.0.0.0:7117", --data, /data, --keys, /keys/broker]
           ports:
             - {containerPort: 7117}
@@ -110,7 +110,7 @@ spec: # without replicas: what `scale` said outlives the next `apply`
                         seccompProfile: {type: RuntimeDefault}}
       initContainers:
         - name: key
-          image: hillsweep:0.13.0
+          image: hillsweep:0.14.0
           command: [sh, -c, "install -m 600 /secret/worker.key /keys/worker.key"]
           securityContext: &least
             allowPrivilegeEscalation: false
@@ -121,7 +121,7 @@ spec: # without replicas: what `scale` said outlives the next `apply`
             - {name: keys, mountPath: /keys}
       containers:
         - name: worker
-          image: hillsweep:0.13.0
+          image: hillsweep:0.14.0
           # The threads follow from the pod's limit of cores.
           command: [hillsweep-worker, --broker, "tcp://broker:7117", --keys, /keys/worker.key, --full]
           securityContext: *least

@@ -62,7 +62,7 @@ class Kinds(House):
                     self.check_run(folder, kind)
 
     def test_an_unchanged_file_continues_its_folder_unless_its_meaning_has_changed(self):
-        for archive in (x for x in ARCHIVES if x.name.startswith(("kinds-0.12.", "kinds-0.13."))):
+        for archive in (x for x in ARCHIVES if x.name.startswith(("kinds-0.12.", "kinds-0.13.", "kinds-0.14."))):
             folder, kinds = unpack(archive, self.folder)
             for kind in kinds[::int(SLOW)]:
                 with self.subTest(archive=archive.name, kind=kind):
