@@ -410,6 +410,19 @@ void script_begin(struct sim *s)
         sim_at(s, dice_between(s, 0, 2000), EV_START, i, 0);
 }
 
+/* Returns the time that one thread of the slowest worker needs for all jobs. Spot checks can take
+ * that long, because only another host than a tile's author may repeat it. */
+static int64_t compute_serial_ms(const struct sim *s)
+{
+    int64_t work_us = 0;
+    uint32_t slowest = 1;
+    for (uint32_t id = 1; id <= s->job_count; id++)
+        work_us += s->jobs[id].point_us * (int64_t)job_points(&s->jobs[id].shape);
+    for (uint32_t i = 0; i < s->worker_count; i++)
+        slowest = s->workers[i].slow > slowest ? s->workers[i].slow : slowest;
+    return work_us / 1000 * slowest;
+}
+
 bool script_finish(struct sim *s)
 {
     enum { STUCK_MS = 3600000, SLEEPING_MS = 20000, SWEEP_MS = 6000 };
@@ -417,7 +430,7 @@ bool script_finish(struct sim *s)
     if (!s->failed && s->house.up)
         resume_all(s);
     do {
-        if (!sim_run(s, s->now_ms + STUCK_MS, is_over) && !s->failed)
+        if (!sim_run(s, s->now_ms + compute_serial_ms(s) + STUCK_MS, is_over) && !s->failed)
             sim_fail(s, "it does not come to an end");
         if (!s->failed) /* parts that will not become whole are swept out by heartbeats */
             sim_run(s, s->now_ms + SWEEP_MS, NULL);
