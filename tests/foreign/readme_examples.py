@@ -26,7 +26,7 @@ with socket.create_server(("127.0.0.1", 0)) as silent:
     try:
         hs.connect(f"tcp://127.0.0.1:{silent.getsockname()[1]}").job(1)
     except ConnectionError as e:
-        assert "no broker answers" in str(e), e
+        assert "accepts connections but does not answer" in str(e), e
 
 try:
     hs.solve("oscillators/strutt.json").explore().save(sys.argv[1])
