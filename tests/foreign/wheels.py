@@ -60,7 +60,8 @@ TARGETS = {
         "macosx_11_0_arm64",
         "_core.abi3.so",
         "Mach-O arm64",
-        r"/usr/lib/libSystem\.B\.dylib|@rpath/(_core\.abi3\.so|libhillsweep\..*)",  # or itself
+        r"/usr/lib/lib(System\.B|iconv\.2)\.dylib"
+        r"|@rpath/(_core\.abi3\.so|libhillsweep\..*)",  # or itself
         "client/library/libhillsweep.dylib",
     ),
     "linux-x86_64": Target(

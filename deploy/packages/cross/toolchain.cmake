@@ -33,6 +33,11 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
     string(APPEND CMAKE_C_FLAGS_RELEASE " -fomit-frame-pointer")
 endif()
 
+# macOS has iconv in a library of its own. zig has no import library for that one, so libiconv.tbd describes it.
+if(CMAKE_SYSTEM_NAME STREQUAL Darwin)
+    set(CMAKE_C_STANDARD_LINK_DIRECTORIES ${CMAKE_CURRENT_LIST_DIR})
+endif()
+
 # zig's linker strips, and writes no dependency files.
 set(CMAKE_EXE_LINKER_FLAGS_INIT -s)
 set(CMAKE_MODULE_LINKER_FLAGS_INIT -s)
