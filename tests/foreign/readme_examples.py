@@ -27,6 +27,8 @@ with socket.create_server(("127.0.0.1", 0)) as silent:
         hs.connect(f"tcp://127.0.0.1:{silent.getsockname()[1]}").job(1)
     except ConnectionError as e:
         assert "accepts connections but does not answer" in str(e), e
+    else:
+        raise AssertionError("a silent socket gave a job")
 
 try:
     hs.solve("oscillators/strutt.json").explore().save(sys.argv[1])
